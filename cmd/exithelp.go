@@ -55,7 +55,10 @@ var exitsOf = map[string]exitMeanings{
 		fine: nothingWrong, failed: "could not check everything, or records may be missing",
 		damage: "there is an error, or a broker would lose intact records",
 	},
-	"scrub":        {fine: "no verified segment is damaged, or --digest has written its file", damage: "a segment is damaged"},
+	"scrub": {
+		fine: "no verified segment is damaged, or --digest has written its file", failed: "failed, or records may be missing",
+		damage: "a log or an index is damaged, or records are lost",
+	},
 	"status":       ofAnswer,
 	"transactions": {fine: undamaged, damage: "a log, a .txnindex or a producer snapshot is wrong"},
 	"usage":        {notFound: "--free would free less than you asked for"},

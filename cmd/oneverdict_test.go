@@ -17,7 +17,7 @@ import (
 // This is the law about the readers: each exits as sanity-check does about what it has read.
 
 // askOtherQuestions are the commands whose exit code isn't a verdict about the logs of an ordinary partition.
-var askOtherQuestions = []string{"status", "recovery", "repair", "report", "cluster", "groups", "usage", "rebuild-metadata", "scrub"}
+var askOtherQuestions = []string{"status", "recovery", "repair", "report", "cluster", "groups", "usage", "rebuild-metadata"}
 
 // reader says how a command reads a whole partition.
 type reader struct {

@@ -54,11 +54,15 @@ func (c *checker) suspicionsOf(ctx context.Context, r *unitResult) (all []*suspi
 		all = append(all, p.suspectDuplicate())
 	}
 	for _, f := range r.report.findings {
-		if f.Code == finding.TxnIndexEntryMissing && f.Severity == finding.Error {
+		if isMissingAbort(f) {
 			all = append(all, p.suspectMissingAbort(f))
 		}
 	}
 	return all
+}
+
+func isMissingAbort(f *finding.Finding) bool {
+	return f.Code == finding.TxnIndexEntryMissing && f.Severity == finding.Error
 }
 
 // suspectLosses returns the suspicions that a running broker's partition has lost records.

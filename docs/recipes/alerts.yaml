@@ -6,10 +6,10 @@ groups:
         expr: kafsck_findings{severity="error"} > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} damaged places in Kafka logs"
+          summary: "{{ $labels.instance }}: {{ $value }} errors in Kafka logs or indexes"
           description: >-
-            Another replica may be intact: compare the digests of all brokers before one of them
-            fails. The journal of kafsck-scrub names the files.
+            The journal of kafsck-scrub names the files. Fix an index with kafsck rebuild-index. For a log,
+            another replica may be intact: compare the digests of all brokers before one of them fails.
       - alert: KafsckNotRunning
         expr: time() - kafsck_scrub_last_run_timestamp_seconds > 3 * 86400
         labels: {severity: warning}

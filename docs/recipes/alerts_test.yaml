@@ -20,8 +20,8 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
             exp_annotations:
-              summary: "a: 2 damaged places in Kafka logs"
-              description: "Another replica may be intact: compare the digests of all brokers before one of them fails. The journal of kafsck-scrub names the files."
+              summary: "a: 2 errors in Kafka logs or indexes"
+              description: "The journal of kafsck-scrub names the files. Fix an index with kafsck rebuild-index. For a log, another replica may be intact: compare the digests of all brokers before one of them fails."
       - alertname: KafsckNotRunning
         eval_time: 80h
         exp_alerts:

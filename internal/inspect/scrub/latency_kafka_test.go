@@ -77,7 +77,7 @@ func again(ctx context.Context, b *testing.B, dir string, rate int64) {
 	s := storetest.With(b, store.Options{FSOptions: logdir.FSOptions{Rate: rate}}, dir)
 	_, err := Run(ctx, s, Options{
 		State: b.TempDir(), Every: time.Nanosecond, Bytes: 1 << 40,
-		Verified: func(*Verified) error { return nil }, Finding: func(*finding.Finding) error { return nil }, ReportIfError: func(err error) { b.Error(err) },
+		Verified: func(*Verified) error { return nil }, Findings: func([]finding.Finding) error { return nil }, ReportIfError: func(err error) { b.Error(err) },
 	})
 	if err != nil && ctx.Err() == nil {
 		b.Error(err)

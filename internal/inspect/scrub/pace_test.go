@@ -1,7 +1,6 @@
 package scrub
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -67,10 +66,7 @@ func TestNewDataWaits(t *testing.T) {
 				b.append(1)
 			}
 			for len(b.bases) > 15 { // retention
-				if err := os.Remove(filepath.Join(b.dir, b.log(0))); err != nil {
-					t.Fatal(err)
-				}
-				b.bases = b.bases[1:]
+				b.deleteOldest()
 			}
 			run(t, b.dir, state, Options{Every: week})
 			if day < 7 {

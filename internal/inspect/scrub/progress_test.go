@@ -50,7 +50,7 @@ func TestEveryLimitedRunMakesProgress(t *testing.T) {
 				o.State = state
 				o.Every = time.Hour
 				o.ReportIfError = func(err error) { t.Error(err) }
-				o.Finding = func(*finding.Finding) error { return nil }
+				o.Findings = func([]finding.Finding) error { return nil }
 				o.Verified = func(v *Verified) error {
 					seen[v.File] = true
 					byTopic[filepath.Base(filepath.Dir(v.File))[0]]++

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"path/filepath"
 	"strings"
 	"time"
@@ -68,12 +67,14 @@ func age(since time.Duration) string {
 // doesn't accept timestamps after values. It also sets the totals in s.summary, so it must run before digest.
 func (s *scrub) metrics() []byte {
 	verified := map[string]int64{}
-	var errors, warnings, total int64
+	errors := s.lostErrors
+	var indexErrors, warnings, total int64
 	for _, p := range s.partitions {
 		for _, l := range p.logs {
 			verifiedBytes := int64(0)
 			if l.record != nil {
 				errors += l.record.Errors
+				indexErrors += l.record.IndexErrors
 				warnings += l.record.Warnings
 				if wasReadable := l.record.Verified > 0; wasReadable {
 					verifiedBytes = min(l.Size, l.record.Size) // the log may have grown since it was read
@@ -85,11 +86,12 @@ func (s *scrub) metrics() []byte {
 		}
 	}
 	s.summary.OpenErrors = errors
+	s.summary.OpenIndexErrors = indexErrors
 	s.summary.BytesTotal = total
 	s.summary.BytesNever = verified["never"]
 	var out bytes.Buffer
 	family := func(name, help string) { fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name) }
-	family("kafsck_findings", "Open findings in the logs that were verified.")
+	family("kafsck_findings", "Open findings in the logs and indexes that were verified.")
 	fmt.Fprintf(&out, "kafsck_findings{severity=\"error\"} %d\nkafsck_findings{severity=\"warning\"} %d\n", errors, warnings)
 	family("kafsck_verified_bytes", "Bytes of logs by the age of their last verification.")
 	for _, age := range []string{"1d", "7d", "28d", "older", "never"} {
@@ -109,7 +111,7 @@ func (l *log) validChecksums() *digest.Segment {
 	if !l.grown { // the broker hasn't appended to it since it was read
 		return l.record.Segment
 	}
-	if l.Next < math.MaxInt64 {
+	if !l.isActive() {
 		return nil // the segment has been rolled since, so its unread end would look like a gap in the log
 	}
 	f, size, err := l.Open()

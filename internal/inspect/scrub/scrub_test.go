@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -46,6 +47,28 @@ func (b *broker) write(name string, data []byte) {
 	}
 }
 
+// writeLog replaces a log, whose batches all have one timestamp, and writes its indexes.
+func (b *broker) writeLog(i int, data []byte) {
+	var times []batchtest.TimeEntry
+	if first := logdir.HeaderIn(bytes.NewReader(data), int64(len(data)), 0); first != nil {
+		times = append(times, batchtest.TimeEntry{Timestamp: first.MaxTimestamp, Offset: first.LastOffset()})
+	}
+	stem := strings.TrimSuffix(b.log(i), ".log")
+	b.write(stem+".index", nil)
+	b.write(stem+".timeindex", batchtest.AppendTimeIndex(nil, b.bases[i], times...))
+	b.write(b.log(i), data)
+}
+
+// deleteOldest does what retention does.
+func (b *broker) deleteOldest() {
+	for _, suffix := range []string{".log", ".index", ".timeindex"} {
+		if err := os.Remove(filepath.Join(b.dir, "t-0", batchtest.FileName(b.bases[0], suffix))); err != nil {
+			b.t.Fatal(err)
+		}
+	}
+	b.bases = b.bases[1:]
+}
+
 func (b *broker) log(i int) string {
 	return filepath.Join("t-0", batchtest.FileName(b.bases[i], ".log"))
 }
@@ -63,14 +86,14 @@ func (b *broker) read(name string) []byte {
 
 // append writes batches to the active segment.
 func (b *broker) append(n int) {
-	name := b.log(len(b.bases) - 1)
-	data := b.read(name)
+	active := len(b.bases) - 1
+	data := b.read(b.log(active))
 	for range n {
 		batch := batchtest.NewBatch(b.offset, 1000, batchtest.KV("k", fmt.Sprint(b.random.Uint64())), batchtest.KV("l", "v"))
 		data = batch.Append(data)
 		b.offset = batch.LastOffset() + 1
 	}
-	b.write(name, data)
+	b.writeLog(active, data)
 }
 
 // step performs a random operation of a broker.
@@ -83,10 +106,7 @@ func (b *broker) step() {
 		}
 	case 1: // retention
 		if len(b.bases) > 2 {
-			if err := os.Remove(filepath.Join(b.dir, b.log(0))); err != nil {
-				b.t.Fatal(err)
-			}
-			b.bases = b.bases[1:]
+			b.deleteOldest()
 		}
 	case 2: // truncated by a leader, and written again
 		name := b.log(len(b.bases) - 1)
@@ -96,7 +116,8 @@ func (b *broker) step() {
 	case 3: // the cleaner
 		if len(b.bases) > 1 {
 			i := b.random.IntN(len(b.bases) - 1)
-			b.write(b.log(i), batchtest.NewBatch(b.bases[i], 2000, batchtest.KV("k", "newest")).Encode())
+			b.writeLog(i, batchtest.NewBatch(b.bases[i], 2000, batchtest.KV("k", "newest")).Encode())
+			b.write("cleaner-offset-checkpoint", batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: b.bases[len(b.bases)-1]}))
 		}
 	default:
 		b.append(b.random.IntN(20))
@@ -108,7 +129,12 @@ func run(t *testing.T, dir, state string, o Options) (*Summary, []string) {
 	var files []string
 	o.State = state
 	o.Verified = func(v *Verified) error { files = append(files, filepath.Base(v.File)); return nil }
-	o.Finding = func(f *finding.Finding) error { t.Errorf("%+v", *f); return nil }
+	o.Findings = func(found []finding.Finding) error {
+		if len(found) > 0 {
+			t.Errorf("%+v", found)
+		}
+		return nil
+	}
 	o.ReportIfError = func(err error) { t.Error(err) }
 	s, err := Run(t.Context(), storetest.Open(t, dir), o)
 	if err != nil {
@@ -298,7 +324,14 @@ func TestFindsFlippedBits(t *testing.T) {
 		want[partition] = true
 	}
 	o := Options{State: t.TempDir(), Every: time.Hour, Bytes: 1 << 30, Verified: func(*Verified) error { return nil }, ReportIfError: func(err error) { t.Error(err) }}
-	o.Finding = func(f *finding.Finding) error { delete(want, filepath.Base(filepath.Dir(f.File))); return nil }
+	o.Findings = func(found []finding.Finding) error {
+		for _, f := range found {
+			if f.Code.Area() != finding.AreaIndex { // these segments have none
+				delete(want, filepath.Base(filepath.Dir(f.File)))
+			}
+		}
+		return nil
+	}
 	if s, err := Run(t.Context(), storetest.Open(t, b.dir), o); err != nil || s.OpenErrors < 57 || len(want) > 0 {
 		t.Errorf("%+v, %v, not found: %v", s, err, want)
 	}

@@ -6,11 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"hash/fnv"
 	"io/fs"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/stream/limit"
@@ -41,14 +45,47 @@ type record struct {
 	Read     int64 `json:"Read"`
 	// Active means that the broker was writing to it, so a later run takes growth of the file for an append.
 	Active bool `json:"Active"`
-	// Errors and Warnings count the findings of the last read. Segment has the checksums of the batches read so
-	// far, by which replicas are compared, and the position at which the next read continues.
-	Errors   int64           `json:"Errors"`
-	Warnings int64           `json:"Warnings"`
-	Segment  *digest.Segment `json:"Segment"`
+	// Indexes identifies the indexes that were compared with the log. It is 0 if none were, as in the active segment.
+	Indexes indexStamp `json:"Indexes,omitempty"`
+	// Errors and Warnings count the findings of the last read. IndexErrors are those of the errors that are in an index,
+	// and Doubts those of the warnings that fail a run.
+	Errors      int64 `json:"Errors"`
+	Warnings    int64 `json:"Warnings"`
+	IndexErrors int64 `json:"IndexErrors,omitempty"`
+	Doubts      int64 `json:"Doubts,omitempty"`
+	// Segment has the checksums of the batches read so far, by which replicas are compared, and the position at which the
+	// next read continues.
+	Segment *digest.Segment `json:"Segment"`
 	// Runs and Version are only in the first record, which has no path.
 	Runs    *runs `json:"Runs,omitempty"`
 	Version int   `json:"Version,omitempty"`
+}
+
+// count adds a finding.
+func (r *record) count(f *finding.Finding) {
+	switch f.Severity {
+	case finding.Error:
+		r.Errors++
+		if f.Code.Area() == finding.AreaIndex {
+			r.IndexErrors++
+		}
+	case finding.Warning:
+		r.Warnings++
+		if finding.OutcomeOf(f) != outcome.Fine {
+			r.Doubts++
+		}
+	}
+}
+
+// indexStamp is a hash of the kinds, sizes and modification times of a segment's indexes. It is never 0.
+type indexStamp uint64
+
+func stampOf(segment *logdir.Segment) indexStamp {
+	hash := fnv.New64a()
+	for _, e := range segment.Indexes() {
+		hash.Write(fmt.Appendln(nil, e.ParsedName.Kind, e.Size, e.ModTime.UnixNano()))
+	}
+	return indexStamp(hash.Sum64() | 1)
 }
 
 // runs has the times of all runs, in milliseconds; 0 means never. A pass ends when all

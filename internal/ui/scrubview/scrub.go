@@ -5,6 +5,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/remote"
 	"github.com/kafsck/kafsck/internal/inspect/scrub"
 	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -19,13 +20,10 @@ func Scrubbed(p *ui.Printer, v *scrub.Verified) error {
 }
 
 // Scrub shows the summary of a run with this state directory, and sets the exit code.
-func Scrub(p *ui.Printer, s *scrub.Summary, state string, interrupted bool) {
+func Scrub(p *ui.Printer, from *store.Store, s *scrub.Summary, state string) {
 	p.StopProgress()
-	p.Record(outcome.Damage.If(s.OpenErrors > 0))
-	s.Exit = p.Code() // the worst exit code so far, which includes files that couldn't be read
-	if interrupted {
-		s.Exit = outcome.Interrupted.ExitCode()
-	}
+	p.NoteGone()
+	p.Record(s.Outcome)
 	switch p.Format {
 	case ui.JSON:
 		p.Object(s)
@@ -36,35 +34,25 @@ func Scrub(p *ui.Printer, s *scrub.Summary, state string, interrupted bool) {
 		}, [][]string{{
 			text.Int(s.Segments), text.Int(s.Bytes), text.Int(s.OpenErrors), text.Int(s.BytesTotal), text.Int(s.BytesNever),
 		}})
-		p.NoteBelowTable(ui.AsSentence(scrubProgress(s), ". ") + scrubVerdict(p, s))
+		p.NoteBelowTable(ui.AsSentence(scrubProgress(s), ". ") + scrubVerdict(s))
 	default:
 		p.Fit("%s", scrubProgress(s))
-		p.Fit("%s", scrubVerdict(p, s))
-		p.Next(afterScrub(p, s, state))
+		p.Fit("%s", scrubVerdict(s))
+		p.Next(s.Next(from, p.Faults(), state))
 	}
-}
-
-// afterScrub returns the step for the errors of a scrub, or the zero Step.
-func afterScrub(p *ui.Printer, s *scrub.Summary, state string) advice.Step {
-	switch {
-	case s.OpenErrors > 0:
-		step := advice.Do("scrub another broker, copy its digest.kfd to this machine as OTHER.kfd, and compare the two",
-			advice.Kafsck("compare").Paths(scrub.DigestPath(state)).With(advice.Placeholder("OTHER.kfd")))
-		step.Why = "a repair needs an intact replica. To help find one, each scrub saves its checksums in digest.kfd in its --state directory"
-		return step
-	case p.HasFailed():
-		return advice.Do("make those paths readable, or correct them, and run this command again")
-	}
-	return advice.Step{}
 }
 
 // scrubVerdict says whether the data that this run and earlier runs have verified is intact.
-func scrubVerdict(p *ui.Printer, s *scrub.Summary) string {
+func scrubVerdict(s *scrub.Summary) string {
 	switch {
+	case s.OpenErrors > 0 && s.OpenErrors == s.OpenIndexErrors:
+		return "The indexes verified so far have " + text.Count(s.OpenErrors, "unfixed error") + "."
 	case s.OpenErrors > 0:
 		return "The data verified so far has " + text.Count(s.OpenErrors, "unfixed error") + "."
-	case p.HasFailed():
+	case s.Outcome == outcome.Failed:
 		return "The data verified so far has no errors, but kafsck could not read everything (see above)."
+	case s.Outcome == outcome.Incomplete, s.Outcome == outcome.Damage:
+		return "The data verified so far has no errors, but it may lack records."
 	}
 	return "The data verified so far has no errors."
 }
@@ -80,7 +68,7 @@ func scrubProgress(s *scrub.Summary) string {
 		return run + "; it found no log data"
 	case s.BytesNever > 0:
 		return run + "; " + text.Size(s.BytesNever) + " of " + text.Size(s.BytesTotal) + " have never been verified, and are left for later runs"
-	case s.Exit == outcome.Failed.ExitCode(): // the total lacks what couldn't be read
+	case s.Outcome == outcome.Failed: // the total lacks what couldn't be read
 		return run + "; the " + text.Size(s.BytesTotal) + " of log data that kafsck could reach have been verified at least once"
 	case s.Segments == 0:
 		return run + ", because none is due yet (see --every); earlier runs have already covered all " + text.Size(s.BytesTotal)
