@@ -25,7 +25,7 @@ func writeDigest(t *testing.T, s *store.Store) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		summary, err := digest.Of(t.Context(), s, p)
+		summary, _, err := digest.Of(t.Context(), s, p)
 		if err != nil {
 			t.Fatal(err)
 		}
