@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -124,6 +125,7 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 		name    string
 		prepare func(*runningExample)
 		want    finding.Code // the error, if any
+		also    finding.Code // a second error about the same fault
 		slept   time.Duration
 		doubts  bool // the run says that it couldn't confirm something
 		inDepth bool // a quick check doesn't read enough to see it
@@ -191,7 +193,9 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 			e.claimNewEpoch()
 			e.Limit = 1
 		}},
-		{name: "a deleted metadata log", want: finding.RecordsMissing, prepare: func(e *runningExample) { e.remove("__cluster_metadata-0/*.log") }},
+		{name: "a deleted metadata log", want: finding.RecordsMissing, also: finding.MetadataLogMissing, prepare: func(e *runningExample) {
+			e.remove("__cluster_metadata-0/*.log")
+		}},
 		{name: "an emptied metadata directory", want: finding.MetadataLogMissing, prepare: func(e *runningExample) { e.remove("__cluster_metadata-0/*") }},
 	} {
 		for _, command := range []string{"sanity-check", "status", "status --quick"} {
@@ -207,7 +211,7 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 					requireDoubt(t, got)
 				}
 				if command == "sanity-check" {
-					requireOnlyError(t, got, c.want)
+					requireOnlyError(t, got, c.want, c.also)
 				}
 				if want := max(outcome.Damage.If(c.want != ""), outcome.Incomplete.If(c.doubts)); got.exit != want.ExitCode() {
 					t.Errorf("exit code %d, want the error %q: %s", got.exit, c.want, got.notes)
@@ -268,13 +272,13 @@ func TestABrokerThatStopsDuringTheWait(t *testing.T) {
 	}
 }
 
-func requireOnlyError(t *testing.T, got verdict, want finding.Code) {
+func requireOnlyError(t *testing.T, got verdict, want finding.Code, also ...finding.Code) {
 	found := want == ""
 	for fault, severity := range got.faults {
 		isWanted := fault.code == want && severity == "error"
 		found = found || isWanted
 		isAlarm := severity == "error" || want == "" && fault.code != finding.PartitionDelete
-		if isAlarm && !isWanted {
+		if isAlarm && !isWanted && !slices.Contains(also, fault.code) {
 			t.Errorf("unexpected %s %+v", severity, fault)
 		}
 	}

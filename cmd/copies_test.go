@@ -192,10 +192,12 @@ func TestACopyThatEndsInsideABatchFailsEveryCommand(t *testing.T) {
 func TestCopiesOfRealPartitionsPass(t *testing.T) {
 	for p := range fixture.Partitions(t, "kafka-4.4.0") {
 		partition := p.Copy(t)
-		if p.Kind == fixture.Live { // as with log.preallocate
+		if p.Kind == fixture.Live && filepath.Base(partition) != "__cluster_metadata-0" { // as with log.preallocate
 			logs, _ := filepath.Glob(filepath.Join(partition, "*.log"))
 			newest := logs[len(logs)-1]
-			putFile(t, newest, append(contentOf(t, newest), make([]byte, 4096)...))
+			if err := os.Truncate(newest, 2<<20); err != nil {
+				t.Fatal(err)
+			}
 		}
 		for _, command := range [][]string{{"sanity-check"}, {"rebuild-index", "--only-damaged"}} {
 			if code, out := exitAndOutput(t, command, filepath.Dir(partition)); code != 0 {
@@ -253,19 +255,25 @@ func TestWhatACopyProvesDecidesTheExitCode(t *testing.T) {
 		{"a lost .txnindex", "txn-0", func(t *testing.T, p string) { remove(t, p, "*.txnindex") },
 			exits{"sanity-check": 3}, "txnindex-entry-missing", "broker is stopped"},
 		{"zeros where the .index has entries", "many-0", func(t *testing.T, p string) { zeroFrom(t, p, 0); remove(t, p, "*.snapshot") },
-			exits{"sanity-check": 3, "index": 3, "rebuild-index": 1}, "", "nothing, if"},
+			exits{"sanity-check": 3, "index": 3, "rebuild-index": 3}, "", "nothing, if"},
 		{"zeros where a preallocated .index has entries", "many-0", func(t *testing.T, p string) {
 			zeroFrom(t, p, 51532)
 			remove(t, p, "*2250.snapshot")
 			index := filepath.Join(p, newest+".index")
 			putFile(t, index, append(contentOf(t, index), make([]byte, 800)...))
-		}, exits{"sanity-check": 3, "index": 3, "rebuild-index": 1}, "there were batches", "nothing, if"},
+		}, exits{"sanity-check": 3, "index": 3, "rebuild-index": 3}, "there were batches", "nothing, if"},
 		{"zeros after the last entry, before a snapshot", "many-0", func(t *testing.T, p string) { zeroFrom(t, p, 54617) },
 			exits{"sanity-check": 3, "index": 3}, "apture these files again", "the broker appends"},
 		{"a preallocated log", "many-0", func(t *testing.T, p string) {
-			log := filepath.Join(p, newest+".log")
-			putFile(t, log, append(contentOf(t, log), make([]byte, 5000)...))
-		}, exits{"sanity-check": 0, "index": 0, "rebuild-index": 0, "dump": 0}, "preallocate", "apture these files again"},
+			if err := os.Truncate(filepath.Join(p, newest+".log"), 1<<20); err != nil {
+				t.Fatal(err)
+			}
+		}, exits{"sanity-check": 0, "index": 0, "rebuild-index": 0, "dump": 0}, "preallocate", "apture the"},
+		{"zeros up to an odd size", "many-0", func(t *testing.T, p string) {
+			if err := os.Truncate(filepath.Join(p, newest+".log"), 60_014); err != nil {
+				t.Fatal(err)
+			}
+		}, exits{"sanity-check": 1, "index": 1, "rebuild-index": 1, "dump": 1}, "without the zeros", "error "},
 		{"a missing segment of an uncompacted topic", "many-0", func(t *testing.T, p string) { remove(t, p, "*900.*") },
 			exits{"sanity-check --cleanup-policy delete": 3}, "records-missing", "broker is stopped"},
 	} {

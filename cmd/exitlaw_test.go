@@ -318,11 +318,12 @@ func TestALostSegmentOfABrokerIsADoubtOnEveryScreen(t *testing.T) {
 		checkReportsAgree(t, logDir)
 		bundle := filepath.Join(t.TempDir(), "report.tar.gz")
 		const risk, restore = "records may be missing", "next: restore the missing segments"
+		const notYet = "start?  not yet: drawn-0 lacks whole segments"
 		for _, c := range []struct{ args, wants []string }{
-			{[]string{"status", logDir}, []string{"start?  yes", risk, restore, "start the broker anyway"}},
+			{[]string{"status", logDir}, []string{notYet, restore, "--assume-complete drawn-0"}},
 			{[]string{"status", copied}, []string{risk, restore, "accept the gap"}},
 			{[]string{"report", logDir, "--out", bundle}, []string{risk}},
-			{[]string{"status", bundle}, []string{"start?  yes", risk}},
+			{[]string{"status", bundle}, []string{notYet}},
 		} {
 			exit, said := exitAndOutput(t, "", c.args...)
 			isAbsent := func(want string) bool { return !strings.Contains(said, want) }

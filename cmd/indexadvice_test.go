@@ -181,6 +181,7 @@ func TestAnIndexIsRebuiltBesideTheTailOfACrash(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")); err != nil {
 		t.Fatal(err)
 	}
+	exits := map[string]int{"zeros": 1} // they may have replaced batches
 	for what, tail := range map[string][]byte{"zeros": make([]byte, 5000), "a part of a batch": whole[:100]} {
 		putFile(t, log, slices.Concat(whole, tail))
 		for _, adviser := range []string{"sanity-check", "rebuild-index --only-damaged"} {
@@ -188,7 +189,7 @@ func TestAnIndexIsRebuiltBesideTheTailOfACrash(t *testing.T) {
 			if next := nextCommand(t, append(strings.Fields(adviser), partition)...); !strings.HasPrefix(next, "kafsck status ") {
 				t.Errorf("%s: %s advises %s, although startup rebuilds the index", what, adviser, next)
 			}
-			expectOutput(t, 0, "wrote 1 file", "rebuild-index", "--only-damaged", "--in-place", "--verify", partition)
+			expectOutput(t, exits[what], "wrote 1 file", "rebuild-index", "--only-damaged", "--in-place", "--verify", partition)
 			if got := contentOf(t, index); !bytes.Equal(got, want) {
 				t.Errorf("%s: %s gives %x, want %x", what, adviser, got, want)
 			}

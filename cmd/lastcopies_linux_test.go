@@ -56,7 +56,9 @@ func TestAMoveToALogDirThatIsNotGivenFailsTheReader(t *testing.T) {
 			args := slices.Concat(strings.Fields(line), []string{"--workers", "1", "--config", config, b.logDirs[0]})
 			before := runBeside(b, args, -1)
 			failures := 0
-			for i := slices.Index(before.accesses, b.partition); i < len(before.accesses); i++ {
+			// A move during the listing of the log dir is one that has preceded the run.
+			isInPartition := func(path string) bool { return filepath.Dir(path) == b.partition }
+			for i := slices.IndexFunc(before.accesses, isInPartition) - 1; i < len(before.accesses); i++ {
 				if !b.affects(before.accesses[i]) {
 					continue
 				}

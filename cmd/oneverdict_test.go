@@ -35,6 +35,7 @@ var readers = map[string]reader{
 	"transactions":  {line: "transactions"},
 	"compare":       {line: "compare"},
 	"lookup":        {line: "lookup"},
+	"scrub":         {line: "scrub --bytes 1GB --state " + newPath, needsLogDir: true},
 }
 
 // victim is a drawn partition to which an accident happens.

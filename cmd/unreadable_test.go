@@ -62,7 +62,7 @@ func outcomeOf(t *testing.T, line string) (exit int, notes string) {
 	return exit, stderr.String()
 }
 
-// If log-start-offset-checkpoint doesn't parse, salvage and lookup fail: they would show
+// If log-start-offset-checkpoint doesn't parse and there are no leader epochs, salvage and lookup fail: they may show
 // deleted records. An index is right without it, so rebuild-index only names the file.
 func TestMalformedLogStartsDoNotDependOnTheName(t *testing.T) {
 	const starts = "log-start-offset-checkpoint"
@@ -70,6 +70,9 @@ func TestMalformedLogStartsDoNotDependOnTheName(t *testing.T) {
 	for _, content := range []string{"garbage", "0\n2\neight 0 3\n", "0\n1\neight 0 x\n", "\x00\x00\x00\x00"} {
 		t.Chdir(t.TempDir())
 		if err := errors.Join(fixture.CopyTo("data/eight-0", "kafka-4.4.0/closed/eight-0"), os.Symlink("data/eight-0", "link")); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Remove("data/eight-0/leader-epoch-checkpoint"); err != nil {
 			t.Fatal(err)
 		}
 		putFile(t, "data/"+starts, []byte(content))

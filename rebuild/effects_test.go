@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
@@ -140,7 +141,8 @@ func TestInRemoteStorageAnErrorWithoutAKnownHarmRemains(t *testing.T) {
 		b := draw(t, "A-aa|a")
 		b.breakChecksum(0)
 		b.write(b.file(0, c.suffix), c.change(read(t, b.file(0, c.suffix))))
-		plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}, b.uploaded())
+		options := rebuild.Options{Version: kafkaversion.Version{3, 9}, Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}
+		plans := b.mustRebuild(options, b.uploaded())
 		if notes := strings.Join(notesOf(plans), "\n"); strings.Contains(notes, "the "+c.suffix+" stays as it is") != c.remains {
 			t.Errorf("%s: got %q", c.name, notes)
 		}

@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"fmt"
 	"path/filepath"
 	"testing"
 	"time"
@@ -41,7 +42,7 @@ func TestThePeriodOfALostEnd(t *testing.T) {
 }
 
 func TestWhatALostEndHasLeft(t *testing.T) {
-	preallocating := withConfig("log.preallocate=true")
+	preallocating := func(s *scene) { withConfig(fmt.Sprint("log.segment.bytes=", s.Partition.Newest().Log.Size))(s) }
 	expect := rule(t, func(s *scene) remnant {
 		s.LostEnd = true
 		s.report.classifyEnd(s.Replica)

@@ -28,15 +28,13 @@ func TestTheEffectOfAMalformedCheckpoint(t *testing.T) {
 	}
 }
 
-func TestWhichWrongAbortsNeverReachConsumers(t *testing.T) {
+func TestAFollowersEntryIsNoProblem(t *testing.T) {
 	isListed := func(s *scene) bool { return len(s.Problems()) > 0 }
 	expect := rule(t, isListed, has(finding.TxnIndexMismatch), inFile(1, ".txnindex"), asWarning)
 	expect("recovery rewrites the index", false)
-	expect("the index stays", true, shutDown)
-	expect("the directory isn't served", false, shutDown, future)
-	expect("an error", true, future, has(finding.TxnIndexMismatch))
-	expect("another warning", true, future, has(finding.TransactionGhost), asWarning)
-	expect("a note", false, shutDown, asNote)
+	expect("the index stays", false, shutDown)
+	expect("an error", true, shutDown, has(finding.TxnIndexMismatch))
+	expect("another warning", true, shutDown, has(finding.TransactionGhost), asWarning)
 }
 
 func TestTruncatedSegmentsAreFoundByTheirCode(t *testing.T) {

@@ -99,7 +99,7 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 		"only another log is torn":                     {change: logs(open, torn), want: "commit"},
 		"it is the producer's first transaction":       {change: logs(inTransaction(0, producerID), torn), want: "commit"},
 		"it may be a copy of a running broker":         {change: logs(open)},
-		"it may be a copy of preallocated logs":        {change: logs(slices.Concat(open, make([]byte, 8192-len(open))), make([]byte, 8192))},
+		"it may be a copy of preallocated logs":        {change: logs(slices.Concat(open, make([]byte, 100_000-len(open))), make([]byte, 100_000))},
 		"the zeros may not be preallocated":            {change: logs(slices.Concat(open, make([]byte, 8192-len(open)))), want: "commit"},
 		"the log went on":                              {change: logs(slices.Concat(open, anHourLater, torn))},
 		"a producer's clock is a little ahead":         {change: logs(slices.Concat(open, withinTolerance), torn), want: "commit"},

@@ -61,7 +61,7 @@ func TestWhichLogDirHasLostPower(t *testing.T) {
 		"zeros and a torn log":                 {crashed(zerosUpTo(900), tornBatch), facts.LostPower},
 		"zeros that fill a page":               {crashed(intact, zerosUpTo(4096), zerosUpTo(4096)), facts.LostPower},
 		"zeros that may be preallocated":       {crashed(intact, zerosUpTo(9001), zerosUpTo(9002)), facts.PossiblePowerCut},
-		"preallocated logs":                    {crashed(zerosUpTo(9001), zerosUpTo(9001), zerosUpTo(900), zerosUpTo(901)), facts.NoPowerCut},
+		"preallocated logs":                    {crashed(zerosUpTo(100_000), zerosUpTo(100_000), zerosUpTo(1<<20)), facts.NoPowerCut},
 		"a checkpoint proves a loss":           {producerScene{crashed: true, lostEnd: true, logs: [][]byte{intact}}, facts.LostPower},
 		"a repair has given up an end":         {crashed(intact, repaired), facts.LostPower},
 		"that log has gone on":                 {crashed(slices.Concat(repaired, plainAt(9, writtenAt))), facts.NoPowerCut},
@@ -104,11 +104,8 @@ func TestOnlyAPowerCutLosesRecords(t *testing.T) {
 			batch := plainAt(2, writtenAt-random.Int64N(1000))
 			return batch[:1+random.IntN(len(batch)-1)]
 		}},
-		"a kill with preallocated logs": {end: func(random *rand.Rand, number, size int) []byte {
-			if number < 2 { // two partitions of one topic
-				return make([]byte, 12_345-size)
-			}
-			return make([]byte, 12+random.IntN(8000))
+		"a kill with preallocated logs": {end: func(random *rand.Rand, _, size int) []byte {
+			return make([]byte, 100_000*(1+random.IntN(3))-size)
 		}},
 		"a power cut": {lostPower: true, leavesIncomplete: true, end: func(random *rand.Rand, number, _ int) []byte {
 			if number > 0 && random.IntN(3) == 0 {

@@ -169,7 +169,11 @@ func TestAnAcceptedLossStaysAcceptedAndLeavesEverySegmentDated(t *testing.T) {
 			if repaired := c.Files(0, "*.log"); len(remaining) > 0 && c.endOf(repaired) < raw.BaseOf(remaining[len(remaining)-1]) {
 				t.Errorf("%v ends before the newest of %v, so offsets are reused", repaired, remaining)
 			}
-			again, err := Read(t.Context(), c.Open(), unasked)
+			options := unasked
+			if magic == 0 { // the files may not prove the loss of a whole segment, so no repair has accepted it
+				options.AssumeComplete = []string{"*"}
+			}
+			again, err := Read(t.Context(), c.Open(), options)
 			c.Must(err)
 			isAboutDamage := func(d *decision.Decision) bool { return d.Code != finding.RetentionDue } // the records are old
 			if len(again.Steps) > 0 || slices.ContainsFunc(again.Decisions, isAboutDamage) {

@@ -82,10 +82,12 @@ func TestZerosAreATornEndUnlessTheyArePreallocated(t *testing.T) {
 		log := segmentFile(0, 0, ".log")
 		return s.write(log, s.content(log)+strings.Repeat("\x00", size))
 	}
+	fills := func(s *scene, size int) *scene { return endsInZeros(s, size-len(s.content(segmentFile(0, 0, ".log")))) }
 	repairtest.Rows[*scene, impact.Outcome]{
-		"in place of a batch":    {In: endsInZeros(kraft(t, "ab"), 80), Want: impact.CutsEnd},
-		"of either kind":         {In: endsInZeros(kraft(t, "ab"), 8192), Want: impact.CutsEnd},
-		"the topic preallocates": {In: endsInZeros(kraft(t, "ab").setting("preallocate", "true"), 8192), Want: impact.Fixed},
+		"in place of a batch":                 {In: endsInZeros(kraft(t, "ab"), 80), Want: impact.CutsEnd},
+		"of either kind":                      {In: endsInZeros(kraft(t, "ab"), 8192), Want: impact.CutsEnd},
+		"after a restart has trimmed the log": {In: endsInZeros(kraft(t, "ab").setting("preallocate", "true"), 8192), Want: impact.CutsEnd},
+		"up to segment.bytes":                 {In: fills(kraft(t, "ab").setting("segment.bytes", "9001"), 9001), Want: impact.Fixed},
 	}.Check(t, func(s *scene) impact.Outcome { return firstOf(t, s.plan().StartupRepairs()).Impact.Outcome })
 }
 

@@ -101,13 +101,13 @@ func TestAFollowerIsFilledIfTheMetadataMayChange(t *testing.T) {
 func TestALinkedReplicaKeepsItsDirectory(t *testing.T) {
 	for _, hasID := range []bool{true, false} {
 		s := zooKeeper(t, "ab|c").zero(0, 0).leaders(ledByOther)
-		want := "partition.metadata"
+		want := []string{s.at("0/t-0/" + batchtest.FileName(0, ".log")), s.at("0/t-0/partition.metadata")}
 		if !hasID {
 			s.remove("0/t-0/partition.metadata")
-			want = batchtest.FileName(0, ".log")
+			want = want[:1]
 		}
 		o := s.link("0/t-0").repair()
-		o.lists("files", s.Files(0, "*"), []string{s.at("0/t-0/" + want)})
+		o.lists("files", s.Files(0, "*"), want)
 		repairtest.Mentions(t, firstOf(t, o.Steps).Text, "link", true)
 	}
 }

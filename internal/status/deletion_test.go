@@ -42,14 +42,14 @@ func TestADeletionIsTheLastReasonNotToStart(t *testing.T) {
 		if r.Start != facts.Later || !strings.Contains(r.Reason, c.reason) || r.Next.Line() != c.command {
 			t.Errorf("%s: %s, because %s; next: %s", name, r.Start, r.Reason, r.Next.Line())
 		}
-		if addsInstruction(r.Next, "just start the broker") != c.offersStart {
+		if addsInstruction(r.Next, "deleted or reassigned on purpose") != c.offersStart {
 			t.Errorf("%s: %+v", name, r.Next.More)
 		}
 	}
 }
 
 func TestAHangingTransactionIsAdvisedAfterADeletion(t *testing.T) {
-	deleted := problemWith(finding.PartitionDelete)
+	deleted := problemWith(finding.SegmentsTruncated)
 	hanging := &facts.Hanging{Replica: new(facts.Replica)}
 	for name, c := range map[string]struct {
 		hanging *facts.Hanging

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // If a segment was deleted, or a log was cut between two batches, every remaining batch is intact.
@@ -69,12 +70,18 @@ func (s *Store) LackingAround(p *logdir.Partition, base, end int64) (lacks Lacks
 		for _, f := range s.Lacking(p, gap) {
 			isOfEarlierLog := f.Offset < base && !isFirstLog
 			isRepeated := len(lacks) > 0 && lacks[len(lacks)-1].Offset >= f.Offset
-			if !isOfEarlierLog && !isRepeated {
+			if !isOfEarlierLog && !isRepeated && !s.hasSkippedLogOf(p, &f) {
 				lacks = append(lacks, f)
 			}
 		}
 	}
 	return lacks
+}
+
+// hasSkippedLogOf reports whether the missing records may be in a compressed log of a copy, which only a run that writes in place
+// leaves packed. Its coverage names that file.
+func (s *Store) hasSkippedLogOf(p *logdir.Partition, lack *finding.Finding) bool {
+	return s.options.Scope.InPlace && situation.Of(p).InCopy() && len(p.IgnoredLogs(lack.Offset, lack.LastOffset)) > 0
 }
 
 type lacksKey struct {

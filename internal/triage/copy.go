@@ -4,7 +4,6 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -51,8 +50,7 @@ func fixWriter(*fault) advice.Step {
 func acceptZerosOfCopy(f *fault) advice.Step {
 	step := advice.Do("capture the file again, preferably from a closed segment or a stopped broker")
 	if f.place == inCopy {
-		cut := advice.Run("truncate", "-s", strconv.FormatInt(f.Position, 10)).Paths(f.File)
-		step.More = append(step.More, advice.Do("to accept the log as it is, cut off the zeros", cut))
+		step.More = append(step.More, salvage(f).WithInstruction("to accept the log as it is, write a copy without the zeros"))
 	}
 	return because("the zeros are only harmless if the log was preallocated", orAccept(step))
 }

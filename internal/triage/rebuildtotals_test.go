@@ -112,7 +112,7 @@ func TestTheTotalsOfARebuild(t *testing.T) {
 		rebuild.Plan{Log: "b-0/0.log", Err: fs.ErrExist},
 	)
 	wantFiles := FileTotals{
-		All: 3, Correct: 2, Needed: 1, Identical: 1, SameBytes: 1, Written: 2, Unneeded: 1, ReplacedUnneeded: 1,
+		All: 3, Correct: 2, Needed: 1, Advisable: 1, Identical: 1, SameBytes: 1, Written: 2, Unneeded: 1, ReplacedUnneeded: 1,
 		OnlyCorrect: []string{"a-0/0.txnindex"}, Kept: []string{"a-0/0.txnindex"}, SparseIn: []string{"a-0"},
 		Verified: 2, VerifiedEntries: 3, ConfirmedEntries: 2,
 	}

@@ -89,7 +89,7 @@ func TestConsequenceOfPreallocatedSpace(t *testing.T) {
 	runTimeRows(t, []indexRow{
 		{"active", validLog(1), entries, active, "", "info|trims them when it rolls"},
 		{"after a clean shutdown", validLog(1), entries, closed, "", "error|doesn't trim preallocated space after a clean shutdown"},
-		{"rolled by a running broker", validLog(1), entries, End{Growing: true}, "", "error|in a rolled segment"},
+		{"rolled by a running broker", validLog(1), entries, End{Growing: true}, "", "error|seems to be from 1970"},
 		{"without a log", missingLog, entries, rolled, "", "!error"},
 		{"no entry of a closed index is stale", validLog(1), pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "error timeindex-offset-out-of-range|!stale-tail"},
 	})

@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	lacksEvidence = regexp.MustCompile(`"start":"later"|start\? +not yet|"doubts":\d`)
+	lacksEvidence = regexp.MustCompile(`"start":"later"|start\? +not yet|"doubts":\d|"reason":"don't start the broker yet`)
 	couldNotRead  = regexp.MustCompile(`not everything could be read|"unchecked":[1-9]`)
 )
 

@@ -17,17 +17,18 @@ func TestWhenAGapNeedsEvidence(t *testing.T) {
 }
 
 func TestWhichGapsNeedEvidence(t *testing.T) {
+	const doubt = "none" // the topic may be compacted, so the offsets aren't known to be lost
 	gap := together(clean(0), deleteSegment(0, 2))
 	checkExamples(t, unproven, []example{
 		{"the next leader", "ab|cd|e", after(gap, leaders(-1, 0)), "none23"},
 		{"a quick check", "ab|cd|e", after(gap, leaders(-1, 0), quick), "none23"},
 		{"a file that still has it in sync", "ab|cd|e", after(gap, leaders(1, 0, 1)), "none23"},
 		{"a follower", "ab|cd|e", after(gap, leaders(1, 1)), "none23"},
-		{"a replica that was reassigned", "ab|cd|e", after(gap, leaders(1, 1), assigned(1, 2)), ""},
+		{"a replica that was reassigned", "ab|cd|e", after(gap, leaders(1, 1), assigned(1, 2)), doubt},
 		{"a compacted topic", "ab|cd|e", after(gap, leaders(-1, 0), compactOn), ""},
 		{"a topic that was compacted earlier", "ab|cd|e", after(gap, leaders(-1, 0), checkpoint(0, cleanerOffsets, 2)), ""},
-		{"unknown settings", "ab|cd|e", after(gap, leaders(-1, 0), noSummary), ""},
-		{"no --leaders", "ab|cd|e", after(gap), ""},
+		{"unknown settings", "ab|cd|e", after(gap, leaders(-1, 0), noSummary), doubt},
+		{"no --leaders", "ab|cd|e", after(gap), doubt},
 		{"below the log start", "ab|cd|e", after(gap, leaders(-1, 0), checkpoint(0, "log-start-offset-checkpoint", 4)), ""},
 	})
 }

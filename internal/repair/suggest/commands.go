@@ -101,8 +101,13 @@ func (c Commands) AcceptDeletion(partitions []string) advice.Step {
 // ForPartitions repeats a flag for each partition, or gives it "*" if there are too many to name.
 func ForPartitions(flag string, partitions []string) (flags advice.Command) {
 	if len(partitions) > triage.MostNamed {
-		return advice.Run(flag, "*")
+		partitions = []string{"*"}
 	}
+	return ForEach(flag, partitions)
+}
+
+// ForEach repeats a flag for each partition.
+func ForEach(flag string, partitions []string) (flags advice.Command) {
 	for _, name := range partitions {
 		flags = flags.Flag(flag, name)
 	}

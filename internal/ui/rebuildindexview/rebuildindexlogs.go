@@ -73,6 +73,10 @@ func (v *rebuildView) whyLogsComeFirst() string {
 		return ""
 	case v.onlySnapshots():
 		return "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
+	case !slices.ContainsFunc(faults, func(f finding.Finding) bool { return !f.Code.IsLack() }):
+		return "a new index can't bring back missing records"
+	case !slices.ContainsFunc(faults, func(f finding.Finding) bool { return !f.Detail.MayHideBatches }):
+		return "records may be missing, which a new index can't change"
 	case slices.ContainsFunc(faults, func(f finding.Finding) bool { return f.File != faults[0].File }):
 		return "new indexes can't fix what is wrong with " + ui.CountLogs(faults, "log")
 	}

@@ -57,7 +57,7 @@ func TestTheWarningOfLostCommits(t *testing.T) {
 		"after the repair":  {rows: status.Damage{row(impact.Loses, five, five)}, isRepaired: true, want: `groups "a", "b", "c" and 2 more (see kafsck groups)…`},
 		"it has helped":     {rows: status.Damage{restored}, isRepaired: true},
 		"it helps some":     {rows: status.Damage{restored, row(impact.CutsEnd, five, five[4:])}, want: `group "e" may go back…theirs`},
-		"later commits":     {rows: status.Damage{row(impact.Loses, none, none)}, want: "groups that kafsck can't name…lose their offsets"},
+		"later commits":     {rows: status.Damage{row(impact.Loses, none, none)}, want: "any group may lose offsets…in the missing records"},
 		"a quick check":     {rows: status.Damage{unread}, want: "groups may go back…--full names the groups"},
 		"some weren't read": {rows: status.Damage{unread, row(impact.Loses, five, five[:1])}, want: `group "a" may go back…--full names more`},
 		"a bundle":          {rows: status.Damage{row(impact.Loses, none, []string{"", ""})}, want: "2 groups may go back…theirs"},
