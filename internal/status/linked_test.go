@@ -52,7 +52,7 @@ func TestALinkedPartitionIsEmptiedOnItsOwnDisk(t *testing.T) {
 	if _, err := os.Readlink(link); err != nil {
 		t.Error("the link is gone:", err)
 	}
-	if left, _ := os.ReadDir(link); len(left) != 1 {
+	if left, _ := os.ReadDir(link); len(left) != 2 { // an empty log and partition.metadata
 		t.Error("the directory still has", left)
 	}
 	report, err := status.Read(t.Context(), c.Open(), o, facts.Options{})

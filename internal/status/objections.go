@@ -175,6 +175,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	// The message about Graylog's read offset only has two offsets, so add their effect (Finding.Broker).
 	case p.Code == finding.JournalReadOffset && !p.Harmless:
 		return p.Finding.Message + ". " + p.Finding.Broker, true
+	case p.Code == finding.MetadataLogMissing && p.OfBroker() && !p.Lost: // its snapshot may have all changes
+		return p.Finding.Message, false
 	case p.OfBroker() && !p.Harmless, p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true
 	case p.Code == finding.OwnerMismatch:

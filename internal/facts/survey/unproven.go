@@ -104,6 +104,9 @@ func (c *Cluster) reportDoubts() {
 			if doubt == "" || !isToStart || isListed[r.CheckResult] {
 				continue
 			}
+			if fetchesAllAgain := r.Listing.LacksLog() && p.RunningLeader >= 0 && !r.MayLead(); fetchesAllAgain {
+				continue
+			}
 			coversLog := func(o *Replica) bool {
 				return p.isOtherCopy(o, r) && o.Start() <= r.Start() && o.IntactEnd() >= r.Listing.NewestBase()
 			}
