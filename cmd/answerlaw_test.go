@@ -197,3 +197,20 @@ func TestAFlagAnswersADoubtAboutLostSegments(t *testing.T) {
 		})
 	}
 }
+
+func TestAPurgedPartitionNeedsNoLog(t *testing.T) {
+	logDir := t.TempDir()
+	write := func(name, content string) { must(t, os.WriteFile(filepath.Join(logDir, name), []byte(content), 0o644)) }
+	must(t, os.Mkdir(filepath.Join(logDir, "purged-0"), 0o755))
+	makeZooKeeperBroker(t, logDir)
+	write("purged-0/leader-epoch-checkpoint", "0\n1\n0 40\n")
+	for _, name := range []string{"recovery-point", "log-start", "replication"} {
+		write(name+"-offset-checkpoint", "0\n1\npurged 0 40\n")
+	}
+	requireAnswer(t, 0, logDir)
+	if _, said := exitAndOutput(t, "status", logDir); !strings.Contains(said, "missing .log of purged-0") {
+		t.Errorf("status doesn't mention the partition:\n%s", said)
+	}
+	must(t, os.Remove(filepath.Join(logDir, ".kafka_cleanshutdown"))) // records may then have followed the checkpoints
+	requireAnswer(t, 1, logDir)
+}

@@ -62,6 +62,7 @@ func TestWhichLogDirHasLostPower(t *testing.T) {
 		"zeros that fill a page":               {crashed(intact, zerosUpTo(4096), zerosUpTo(4096)), facts.LostPower},
 		"zeros that may be preallocated":       {crashed(intact, zerosUpTo(9001), zerosUpTo(9002)), facts.PossiblePowerCut},
 		"preallocated logs":                    {crashed(zerosUpTo(100_000), zerosUpTo(100_000), zerosUpTo(1<<20)), facts.NoPowerCut},
+		"nearly full logs beside such zeros":   {crashed(zerosUpTo(9001), zerosUpTo(9001), zerosUpTo(900), zerosUpTo(901)), facts.PossiblePowerCut},
 		"a checkpoint proves a loss":           {producerScene{crashed: true, lostEnd: true, logs: [][]byte{intact}}, facts.LostPower},
 		"a repair has given up an end":         {crashed(intact, repaired), facts.LostPower},
 		"that log has gone on":                 {crashed(slices.Concat(repaired, plainAt(9, writtenAt))), facts.NoPowerCut},

@@ -35,3 +35,15 @@ func (a adviser) forDoubtWithoutStartup() advice.Step {
 	}
 	return step
 }
+
+// emptyWithoutLog names the partitions for which sanity-check misses a log, although nothing is lost.
+func (s *Report) emptyWithoutLog(names Names) (partitions []string) {
+	for _, d := range s.Dirs {
+		for _, r := range d.Replicas {
+			if r.IsEmptyWithoutLog() {
+				partitions = append(partitions, names.Partition(r.Name.String()))
+			}
+		}
+	}
+	return partitions
+}

@@ -1,7 +1,10 @@
 package store
 
 import (
+	"bytes"
+	"io"
 	"math"
+	"sync"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -41,10 +44,39 @@ func (s *Store) ZerosAtEnd(p *logdir.Partition, log *logdir.Entry, position int6
 		return UnwrittenZeros
 	case hasFullSize:
 		return PreallocatedZeros
-	case segmentBytes.Known, isTurnedOff, log.Size-position < pageSize:
+	case segmentBytes.Known, isTurnedOff:
 		return UnwrittenZeros
+	case log.Size-position >= pageSize, config.Preallocate.Value, s.seemsToPreallocate(p.LogDir()):
+		return UnclearZeros
 	}
-	return UnclearZeros
+	return UnwrittenZeros
+}
+
+// seemsToPreallocate reports whether several logs of a log dir end in a page of zeros. Fewer zeros then show no power cut, because
+// they may be the rest of a nearly full segment. d may be nil.
+func (s *Store) seemsToPreallocate(d *logdir.Dir) bool {
+	const mostSampled = 100 // so that a question about one partition doesn't read thousands of others
+	if d == nil {
+		return false
+	}
+	k := s.cache.Load()
+	return loadOrStore(k, k.preallocates, d, sync.OnceValue(func() bool {
+		count := 0
+		for _, ref := range d.Partitions[:min(len(d.Partitions), mostSampled)] {
+			if p, err := ref.Open(); err == nil && p.Newest() != nil && endsInZeroPage(p.Newest().Log) {
+				count++
+			}
+		}
+		return count > 1
+	}))()
+}
+
+func endsInZeroPage(log *logdir.Entry) bool {
+	return logdir.Parse(log, func(r io.ReaderAt, size int64) (bool, error) {
+		page := make([]byte, pageSize)
+		n, _ := r.ReadAt(page, max(0, size-pageSize)) // a short read has too few zeros
+		return bytes.Count(page[:n], []byte{0}) == pageSize, nil
+	}).Value
 }
 
 // isRound reports whether a person may have chosen a size as segment.bytes. Whole pages aren't enough, because a power cut
