@@ -49,7 +49,7 @@ func (t *RebuildTotals) Run(s *store.Store, c store.Coverage, failed, fromArchiv
 		Needed:     t.Files.Needed > 0,
 		Written:    t.Files.Written > 0,
 		Refused:    t.Segments.Refused+t.Failures > 0,
-		Failed:     failed,
+		Failed:     failed && !t.OnlyDoubtsEnds(),
 		LogDamaged: t.Logs.FirstDamaged != "",
 		DiskFails:  len(s.FS().DiskErrors()) > 0,
 		Crashed:    t.Logs.LostEnds || t.Files.Recovered > 0,
