@@ -31,7 +31,7 @@ func (l *loader) avroFile() (*Plain, error) {
 	isList := len(names.top) > 0
 	wantsUnion := l.Type == wholeUnion && root.name == wholeUnion
 	if wantsUnion || l.Type == "" && !isList {
-		return plainAvro(root), nil
+		return plainAvro(root, root), nil
 	}
 	if !isList && root.isRecord() {
 		names.top = []string{root.name}
@@ -43,7 +43,7 @@ func (l *loader) avroFile() (*Plain, error) {
 	case err != nil:
 		return nil, err
 	}
-	return plainAvro(named[name]), nil
+	return plainAvro(root, named[name]), nil
 }
 
 // stringOrComment also matches JSON's strings, so that the // of a URL in one doesn't begin a comment.

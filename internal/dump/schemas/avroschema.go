@@ -21,6 +21,8 @@ type avroType struct {
 	members []avroMember // fields, branches, symbols, or the one type of all items
 	size    int          // of a fixed
 	logical logical      // the logicalType, such as a decimal or a timestamp
+	// ignoresDecimal is only set for a whole schema, if that has a decimal with invalid parameters.
+	ignoresDecimal bool
 }
 
 type avroMember struct {
@@ -42,6 +44,7 @@ func compileAvro(sources []source) (codec, error) {
 func parseAvro(sources []source) (root *avroType, named map[string]*avroType, err error) {
 	var cache avro.SchemaCache
 	var schema *avro.Schema
+	ignoresDecimal := false
 	parsed := map[string]bool{} // two references may name types of one schema
 	for _, s := range sources {
 		if parsed[s.text] {
@@ -52,7 +55,7 @@ func parseAvro(sources []source) (root *avroType, named map[string]*avroType, er
 		if err := json.Unmarshal([]byte(s.text), &tree); err != nil {
 			return nil, nil, err
 		}
-		dropUnusedAttributes(tree)
+		dropUnusedAttributes(tree, &ignoresDecimal)
 		text, err := json.Marshal(tree)
 		if err == nil {
 			schema, err = cache.Parse(string(text), avro.WithLaxNames(nil)) // accepts any name that isn't empty
@@ -68,6 +71,7 @@ func parseAvro(sources []source) (root *avroType, named map[string]*avroType, er
 			return nil, nil, fmt.Errorf("unknown type %q", use.name)
 		}
 	}
+	root.ignoresDecimal = ignoresDecimal
 	return root, types.named, nil
 }
 
@@ -79,12 +83,12 @@ var avroAttributes = map[string][]string{
 }
 
 // dropUnusedAttributes keeps only what Confluent's deserializer uses of a writer's schema. The library
-// would check or interpret the rest.
-func dropUnusedAttributes(schema any) {
+// would check or interpret the rest. It sets ignoresDecimal if it drops a decimal.
+func dropUnusedAttributes(schema any, ignoresDecimal *bool) {
 	switch node := schema.(type) {
 	case []any:
 		for _, branch := range node {
-			dropUnusedAttributes(branch)
+			dropUnusedAttributes(branch, ignoresDecimal)
 		}
 	case map[string]any:
 		kind, _ := node["type"].(string)
@@ -101,14 +105,16 @@ func dropUnusedAttributes(schema any) {
 			keep = append(keep, "logicalType")
 		} else if logical == "decimal" && validDecimal {
 			keep = append(keep, "logicalType", "precision", "scale")
+		} else if logical == "decimal" {
+			*ignoresDecimal = true
 		}
 		maps.DeleteFunc(node, func(key string, value any) bool { return value == nil || !slices.Contains(keep, key) })
-		dropUnusedAttributes([]any{node["type"], node["items"], node["values"]})
+		dropUnusedAttributes([]any{node["type"], node["items"], node["values"]}, ignoresDecimal)
 		fields, _ := node["fields"].([]any)
 		for i := range fields {
 			field, _ := fields[i].(map[string]any)
 			fields[i] = map[string]any{"name": field["name"], "type": field["type"]}
-			dropUnusedAttributes(field["type"])
+			dropUnusedAttributes(field["type"], ignoresDecimal)
 		}
 	}
 }

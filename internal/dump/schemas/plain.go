@@ -9,10 +9,13 @@ import "encoding/binary"
 type Plain struct {
 	format, name string
 	decode       func(*writer) *Error // appends all of the writer's data to its JSON
+	// IgnoresDecimal means that an Avro decimal has invalid parameters, so that it is read as bytes.
+	IgnoresDecimal bool
 }
 
-func plainAvro(t *avroType) *Plain {
-	return &Plain{format: formatAvro, name: t.name, decode: func(w *writer) *Error {
+// plainAvro returns the decoder for t, which is the schema or one of its types.
+func plainAvro(schema, t *avroType) *Plain {
+	return &Plain{format: formatAvro, name: t.name, IgnoresDecimal: schema.ignoresDecimal, decode: func(w *writer) *Error {
 		if err := t.write(w, t); err != nil {
 			return err
 		}

@@ -16,7 +16,7 @@ func plainOf(format, schema string) (*Decoder, error) {
 		if err != nil {
 			return nil, err
 		}
-		return Sources{Value: plainAvro(root)}.Decoder("t", false), nil
+		return Sources{Value: plainAvro(root, root)}.Decoder("t", false), nil
 	}
 	c, err := compileProtobuf([]source{{"m", schema}})
 	if err != nil {
@@ -105,7 +105,7 @@ func TestPlainAvroIsLikeFramed(t *testing.T) {
 func TestAFileDecidesOnlyForItsSide(t *testing.T) {
 	registry := replay(registered("t-key", 1, 1, `"int"`, ""), registered("t-value", 1, 1, `"int"`, ""))
 	root, _, _ := parseAvro([]source{{text: `"int"`}})
-	file := plainAvro(root)
+	file := plainAvro(root, root)
 	withFrame := framed(1, "\x0e")
 	for _, c := range []struct {
 		sources          Sources
