@@ -168,7 +168,7 @@ func TestAFlagAnswersTheQuestionAboutADeletedPartition(t *testing.T) {
 	deleted := filepath.Join(logDir, "scratch-0.0123456789abcdef0123456789abcdef-delete")
 	must(t, fixture.CopyTree(deleted, filepath.Join(logDir, ordersPartition)))
 	answerQuestion(t, 3, logDir, "--accept-deletion")
-	const risk = "startup removes up to 300 records of the deleted partition scratch-0"
+	const risk = "startup completes the deletion of scratch-0 (up to 300 records)"
 	if _, said := exitAndOutput(t, "status --accept-deletion scratch-0", logDir); !strings.Contains(said, risk) {
 		t.Errorf("the yes hides the deletion:\n%s", said)
 	}

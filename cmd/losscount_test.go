@@ -83,7 +83,7 @@ func (l *lossyLog) checkTrue(what string, c facts.RecordCount, truth int64) {
 // checkSays fails if a screen has another count after some words.
 func (l *lossyLog) checkSays(screen, words string, want facts.RecordCount) {
 	l.Helper()
-	for _, found := range regexp.MustCompile(words+` +([a-z ]*\d+ records?(?: \(and perhaps later ones\))?)`).FindAllStringSubmatch(screen, -1) {
+	for _, found := range regexp.MustCompile(words+` +([a-z ]*\d+ records?)`).FindAllStringSubmatch(screen, -1) {
 		if found[1] != want.Text() {
 			l.Errorf("%q should have %s", found[0], want.Text())
 		}

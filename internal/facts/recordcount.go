@@ -31,7 +31,7 @@ func (c RecordCount) Text() string {
 	case c.Records == 0:
 		return records
 	case c.MayBeFewer && c.MayBeMore:
-		return "up to " + records + " (and perhaps later ones)"
+		return "about " + records
 	case c.MayBeFewer:
 		return "up to " + records
 	case c.MayBeMore:

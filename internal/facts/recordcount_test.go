@@ -10,7 +10,7 @@ func TestASumKeepsTheBoundsOfItsParts(t *testing.T) {
 		"40 records":          exact.Plus(exact),
 		"up to 40 records":    exact.Plus(upTo),
 		"at least 40 records": atLeast.Plus(exact),
-		"up to 40 records (and perhaps later ones)": upTo.Plus(atLeast),
+		"about 40 records":    upTo.Plus(atLeast),
 	} {
 		if got := sum.Text(); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -89,7 +89,7 @@ func TestWhatAProblemMeansForStartup(t *testing.T) {
 		"a gap in every replica":             {problemWith(finding.RecordsMissing, allSeen), "has lost 5 records", false},
 		"a gap in a compacted log":           {problemWith(finding.RecordsMissing, compacted), "up to 5 records", false},
 		"a gap whose end is unknown":         {problemWith(finding.RecordsMissing, endUnknown), "at least 5 records", false},
-		"such a gap in a compacted log":      {problemWith(finding.RecordsMissing, endUnknown, compacted), "up to 5 records (and perhaps later ones)", false},
+		"such a gap in a compacted log":      {problemWith(finding.RecordsMissing, endUnknown, compacted), "about 5 records", false},
 		"a gap that a given copy fills":      {problemWith(finding.RecordsMissing, allSeen, held), "orders-0 lacks 5 records that broker 0 has", false},
 		"startup truncates the only copy":    {problemWith(damage, lost), "would lose 5 records", true},
 		"startup truncates one of two":       {problemWith(damage, lost, held), "in orders-0, ", false},

@@ -99,7 +99,7 @@ const compactedEarlier = "the topic was compacted earlier"
 // earlier, even if cleaner-offset-checkpoint doesn't list it: the replica may have fetched the
 // gaps after the policy was changed, or the checkpoint may have been deleted.
 func (a *stateBuilder) weighUncompacted(g gap) (first int64, evidence []finding.Claim, caveat string) {
-	evidence = []finding.Claim{g.evidence(", and cleanup.policy=delete leaves no gaps")}
+	evidence = []finding.Claim{g.evidence(", and the topic isn't compacted")}
 	traces := a.tracesAround(g, 0)
 	if traces.compacted {
 		return g.first, evidence, compactedEarlier

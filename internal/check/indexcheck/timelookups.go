@@ -187,9 +187,7 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 	case last < 0:
 		return finding.Undated
 	case last < x.largest:
-		return both(finding.EarlyRetention,
-			fmt.Sprintf("retention may delete the segment early, because the broker takes %s for the time of its last record", x.shownTime(last)),
-			"lookups of later times skip the segment")
+		return both(finding.EarlyRetention, "retention may delete the segment early, because it seems older than it is", "lookups of later times skip the segment")
 	case !x.lastIsWrong(): // damage of the log may hide the record with that time
 		return nil
 	}
@@ -197,7 +195,7 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 	if s.End.Newest {
 		lookups = "a lookup of the largest timestamp finds nothing"
 	}
-	return both(finding.LateRetention, fmt.Sprintf("retention keeps the segment too long, because the broker takes %s for the time of its last record", x.shownTime(last)), lookups)
+	return both(finding.LateRetention, "retention keeps the segment too long, because it seems newer than it is", lookups)
 }
 
 // refusesWrites reports whether appends to the segment can fail. After a clean shutdown, the broker continues the newest

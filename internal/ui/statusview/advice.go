@@ -77,8 +77,7 @@ func CostLines(p *ui.Printer, next status.Advice) []string {
 		for _, l := range next.LeavesMissing {
 			partitions = append(partitions, l.Partition)
 		}
-		sentences = append(sentences, "The repair leaves the missing records of "+text.FirstFew(partitions)+
-			" to a later step, so check again before you start the broker.")
+		sentences = append(sentences, "This repair doesn't fix "+text.FirstFew(partitions)+", so run status again afterwards.")
 	}
 	return append(p.Paragraph("", strings.Join(sentences, " ")), p.CostLines(next.Costs.BesideLosses())...)
 }
