@@ -134,6 +134,7 @@ func TestOnlyASupportedLogStartIsRecommended(t *testing.T) {
 		"a higher epoch":                {kraft(t, "ab/c").epochsBegin(1, 2), false},
 		"a restart at that offset":      {kraft(t, "abc").epochsBegin(0, 2).write(segmentFile(0, 2, ".snapshot"), restarted), false},
 		"a replica with earlier epochs": {kraft(t, "abc", "abc").epochsBegin(0, 2), false},
+		"a replica that serves them":    {kraft(t, "abc", "abc").epochsBegin(0, 2).write("1/t-0/leader-epoch-checkpoint", "0\n1\n0 2\n").write("1"+logStarts, "0\n0\n"), false},
 	} {
 		d := firstOf(t, c.s.plans("lost-log-start? 0"+logStarts).Decisions)
 		want := decision.SuggestedStart{Partition: "t-0", Offset: 2, Records: 2, Recommended: c.recommended}
@@ -154,8 +155,7 @@ func TestALostLogStartThatDoesNotMatter(t *testing.T) {
 	const asks = "lost-log-start? 0" + logStarts
 	lost().setting("cleanup.policy", "compact").plans()
 	lost().setting("cleanup.policy", "compact,delete").plans(asks)
-	lost().setting("retention.bytes", "500").plans()
-	lost().setting("retention.bytes", "1000").plans(asks)
+	lost().setting("retention.bytes", "1").plans(asks)
 	lost("abc").only("0").leaders(ledByOther).plans()
 	lost("abc").cleanShutdown(0).only("0").leaders(offline).plans(asks)
 }

@@ -67,30 +67,16 @@ func hasWholeUploadBefore(remote tier.Range, offset int64) bool {
 	return slices.ContainsFunc(remote.Catalog.Segments, func(s remotelog.Segment) bool { return !s.Deleted && s.Offsets.Last < offset })
 }
 
-// hasExpiredBefore reports whether the records before a start are beyond a known retention limit. That is usual on a follower,
-// which takes the start from a leader whose segments begin at other offsets.
+// hasExpiredBefore reports whether the records before a start are older than a known retention.ms. That is usual on a follower,
+// which takes the start from a leader whose segments begin at other offsets. retention.bytes doesn't count, because an idle
+// partition keeps its oldest segment for ever.
 func (s *Store) hasExpiredBefore(p *logdir.Partition, start *situation.SuggestedStart) bool {
 	c, before := s.Config(p), start.Before
 	if before == nil || !s.DeletesByRetention(p, c) {
 		return false
 	}
 	isTooOld := before.MaxTimestamp >= 0 && retention.Limits{Ms: c.RetentionMs.Value}.Expired(before.MaxTimestamp, s.Now())
-	if c.RetentionMs.Known && isTooOld {
-		return true
-	}
-	return c.RetentionBytes.Known && c.RetentionBytes.Value >= 0 && bytesAfter(p, start) >= c.RetentionBytes.Value
-}
-
-// bytesAfter returns the size of the batches that follow start.Before. A log that can't be read counts as empty.
-func bytesAfter(p *logdir.Partition, start *situation.SuggestedStart) (bytes int64) {
-	first, _ := p.FindSegment(p.SegmentFor(start.Offset - 1).BaseOffset)
-	for _, segment := range p.Segments[first:] {
-		if segment.Log != nil {
-			size, _ := retention.Size(&segment)
-			bytes += size
-		}
-	}
-	return bytes - start.Before.Position - start.Before.Size
+	return c.RetentionMs.Known && isTooOld
 }
 
 // LostLogStartError is how a command that reads records reports a LostLogStart. It is something to decide, and no failure.

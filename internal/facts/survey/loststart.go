@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 )
 
@@ -49,8 +50,13 @@ func (p *Partition) SupportsLostStarts() bool {
 func (p *Partition) contradicts(r *Replica, start *situation.SuggestedStart) bool {
 	return slices.ContainsFunc(p.Replicas, func(other *Replica) bool {
 		isAsRecent := !other.Backup && other.IntactEnd() >= r.IntactEnd()
-		return isAsRecent && other.hasOwnEpochs() && other.Epochs[0].StartOffset < start.Offset
+		hasEarlierEpochs := other.hasOwnEpochs() && other.Epochs[0].StartOffset < start.Offset
+		return isAsRecent && (hasEarlierEpochs || other.hasIntactLogStart() && other.Start() < start.Offset)
 	})
+}
+
+func (r *Replica) hasIntactLogStart() bool {
+	return r.Listing != nil && r.Listing.LogDir().Checkpoint(logdir.KindLogStarts).OK() && !situation.CheckpointForgot(r.Listing)
 }
 
 func (r *Replica) hasOwnEpochs() bool { return len(r.Epochs) > 0 && !r.EpochsInferred }
