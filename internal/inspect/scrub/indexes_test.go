@@ -320,3 +320,16 @@ func (g *generated) checksums() *digest.Partition {
 	p.ReadAt = 0
 	return p
 }
+
+func TestAVerifiedSegmentThatVanishesFailsTheNextRun(t *testing.T) {
+	for segment := 1; segment <= closedSegments; segment++ {
+		g := generate(t, uint64(segment), batchtest.Plain())
+		if r := g.scrubAll(); r.Outcome != outcome.Fine {
+			t.Fatalf("%+v, %q", r.Summary, r.errors)
+		}
+		g.must(os.Remove(g.file(segment, ".log")), os.Remove(g.file(segment, ".index")), os.Remove(g.file(segment, ".timeindex")))
+		if r := g.scrubDue(); r.Outcome == outcome.Fine || len(r.verified) != 1 {
+			t.Errorf("without segment %d: %+v, after reading %q", segment, r.Summary, r.verified)
+		}
+	}
+}

@@ -77,6 +77,9 @@ func (r *reading) begin() {
 		Path: r.key, Size: r.Size, Modified: r.ModTime.UnixNano(), Active: r.isActive(),
 		Verified: r.store.Now().UnixMilli(), Segment: &digest.Segment{},
 	}
+	if !r.isActive() {
+		r.result.Next = r.Next
+	}
 	if !r.fromStart {
 		// The start of the log isn't read again, so it keeps the time of its last full verification.
 		r.result.Verified = r.record.Verified

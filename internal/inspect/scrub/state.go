@@ -45,6 +45,8 @@ type record struct {
 	Read     int64 `json:"Read"`
 	// Active means that the broker was writing to it, so a later run takes growth of the file for an append.
 	Active bool `json:"Active"`
+	// Next is the base offset of the following segment, or 0 if there was none.
+	Next int64 `json:"Next,omitempty"`
 	// Indexes identifies the indexes that were compared with the log. It is 0 if none were, as in the active segment.
 	Indexes indexStamp `json:"Indexes,omitempty"`
 	// Errors and Warnings count the findings of the last read. IndexErrors are those of the errors that are in an index,
