@@ -124,6 +124,10 @@ var accidents = []accident{
 		removeMatching(v.T, v.partition, batchtest.FileName(base, ".*"))
 		return base
 	}},
+	{name: "no log at all", apply: func(v *victim) int64 {
+		removeMatching(v.T, v.partition, "*.log")
+		return v.middle()
+	}},
 	{name: "an emptied log", apply: func(v *victim) int64 {
 		base := v.middle()
 		return cutLog(v, base, len(v.batches[base]), 0)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sort"
+	"strings"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
@@ -149,8 +150,8 @@ func (s *Store) MissingPartitions(d *logdir.Dir) (lost []finding.Finding, unprov
 	return lost, unproven
 }
 
-// LostPartitions returns the findings of MissingPartitions for all log dirs among the targets. They are enough for a check,
-// which has no result that could lack the records of a partition.
+// LostPartitions returns the findings of MissingPartitions for all log dirs among the targets, and the LostLogs. They are enough
+// for a check, which has no result that could lack the records of a partition.
 func (s *Store) LostPartitions() (all []finding.Finding) {
 	for _, t := range s.Targets() {
 		if t.LogDir != nil {
@@ -158,5 +159,47 @@ func (s *Store) LostPartitions() (all []finding.Finding) {
 			all = append(all, lost...)
 		}
 	}
+	return append(all, s.LostLogs()...)
+}
+
+// LostLogs returns the proved losses of the chosen partitions that have no .log at all, and so no gap that a reader could meet.
+func (s *Store) LostLogs() (all Lacks) {
+	isLog := func(name string) bool { return strings.HasSuffix(name, logdir.KindLog.String()) }
+	for _, t := range s.Targets() {
+		if t.Partition != nil {
+			all = append(all, s.lostLogsOf(t.Partition)...)
+		}
+		if t.LogDir == nil {
+			continue
+		}
+		for _, ref := range s.Filter().Select(t.LogDir.Partitions) {
+			if slices.ContainsFunc(s.inventory.names[filepath.Clean(ref.Path)], isLog) { // saves listing it again
+				continue
+			}
+			if p, err := ref.Open(); err == nil {
+				all = append(all, s.lostLogsOf(p)...)
+			}
+		}
+	}
 	return all
 }
+
+func (s *Store) lostLogsOf(p *logdir.Partition) Lacks {
+	if len(p.AfterSwaps().Logs()) > 0 || p.Unread() != nil {
+		return nil
+	}
+	return slices.DeleteFunc(s.Lacking(p, offsets.All).Proved(), func(f finding.Finding) bool { return s.hasSkippedLogOf(p, &f) })
+}
+
+// WithoutLog rates the error of a command that can't work on a partition because it has no .log. If records are lost there,
+// that is damage instead of a failure.
+func (s *Store) WithoutLog(p *logdir.Partition, err error) error {
+	if p != nil && len(s.lostLogsOf(p)) > 0 {
+		return lostLogsError{err}
+	}
+	return err
+}
+
+type lostLogsError struct{ error }
+
+func (lostLogsError) Outcome() outcome.Outcome { return outcome.Damage }

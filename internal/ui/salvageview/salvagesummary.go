@@ -160,7 +160,8 @@ func emptyOffsets(s *salvage.Summary, n int64) string {
 	case s.UnreadLog:
 		return "perhaps missing: " + count + ", which may be in the file that could not be read"
 	case s.MayLackSegments:
-		return "perhaps missing: " + count + " without a record. Whole segments are absent, and nothing shows that the topic is compacted"
+		return "perhaps missing: " + count + " without a record. Whole segments are absent, and nothing shows that the topic is compacted. " +
+			"If it is, add --cleanup-policy compact"
 	case s.Compacted:
 		return "not counted as missing: " + count + " without a record, which is normal in a compacted topic"
 	}
