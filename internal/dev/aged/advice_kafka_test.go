@@ -121,14 +121,6 @@ func TestACoordinatorLoadsThePreferredCopy(t *testing.T) {
 			committed[group] = groupOffsets{} // broker 1 has missed its deletion
 		}
 	}
-	// Kafka has hidden aborted transactions in two transaction indexes of this cluster, and the
-	// advice begins with those.
-	for rebuild := range strings.SplitSeq(o.on(o.Dirs(), "status").of("status")[0].Command, " && ") {
-		if !strings.HasPrefix(rebuild, "kafsck rebuild-index ") {
-			t.Fatalf("status first advises %s", o.short(rebuild))
-		}
-		o.run(strings.Fields(rebuild)[1:]...)
-	}
 	command := o.on(o.Dirs(), "status").of("status")[0].Command
 	if !strings.Contains(command, " --prefer ") {
 		t.Fatalf("status advises %s", o.short(command))

@@ -6,8 +6,8 @@
 //
 //   - undamaged: In its log dir, a partition has no error. Kafka's own missing last time entry is allowed.
 //   - copied: A copy of that partition has no error either.
-//   - passes: The five main commands exit with 0 for both, even if the partition is compacted. dump and lookup may
-//     fail for a preallocated log that is so full that its zeros look like those of a power cut.
+//   - passes: The five main commands exit with 0 for both, even if the partition is compacted. They may all exit
+//     with 1 for a log that is preallocated to an odd size.
 //   - same: A damaged copy gets the same exit code from each command, whether the command is given the partition, a
 //     folder above it or an archive, and whatever the dates of its files are.
 //   - noticed: Damage to a file's content that is an error in the log dir of a cleanly stopped broker is an error in the

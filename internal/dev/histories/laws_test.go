@@ -127,29 +127,27 @@ func (h history) checkUndamaged(logDir string) (faultless []string) {
 	return faultless
 }
 
-// checkPasses checks the law passes on a partition and its copy.
+// checkPasses checks the law passes on a partition and its copy. These histories preallocate segments of odd sizes, and no file
+// has that setting, so the zeros are a doubt. All commands must then agree on that.
 func (h history) checkPasses(paths ...string) {
-	commands := []string{"index", "sanity-check", "rebuild-index"}
-	if !looksLikePowerCut(h.T, paths[0]) {
-		commands = append(commands, "dump", "lookup --timestamp latest")
+	want := make([]int, len(paths))
+	if endsInZeros(h.T, paths[0]) {
+		want = exitCodes(h.T, "sanity-check", paths...)
 	}
-	for _, command := range commands {
+	for _, command := range []string{"index", "sanity-check", "rebuild-index", "dump", "lookup --timestamp latest"} {
 		exits := exitCodes(h.T, command, paths...)
-		h.law("passes", slices.Max(exits) == 0, "%s exits with %v for %v", command, exits, paths)
+		h.law("passes", slices.Equal(exits, want) && slices.Max(exits) <= 1, "%s exits with %v instead of %v for %v", command, exits, want, paths)
 	}
 }
 
-// looksLikePowerCut reports whether the newest log of a partition ends in less than a page of zeros after its last batch. Without
-// the topic's settings, nothing tells that from unwritten data. Only the tiny segments of these histories are often that full.
-func looksLikePowerCut(t *testing.T, partition string) bool {
-	const pageSize = 4096
+// endsInZeros reports whether the newest log of a partition ends in enough zeros for a batch.
+func endsInZeros(t *testing.T, partition string) bool {
 	logs := glob(t, partition, "*.log")
 	content, err := os.ReadFile(logs[len(logs)-1])
 	if err != nil {
 		t.Fatal(err)
 	}
-	zeros := len(content) - len(bytes.TrimRight(content, "\x00"))
-	return zeros >= recordbatch.HeaderSize && zeros < pageSize
+	return len(content)-len(bytes.TrimRight(content, "\x00")) >= recordbatch.HeaderSize
 }
 
 // falseAlarms returns the errors about an undamaged partition, except for the fault that Kafka itself leaves.

@@ -47,7 +47,7 @@ func TestShareCoordinatorLoadsARepairedLog(t *testing.T) {
 	// If all of a partition's state is lost, the advice of kafsck groups finds that partition, and revives it.
 	cluster.StopNode(0)
 	write(t, log, nil)
-	p.shell("kafsck repair --apply --keep-in kept-again " + dir)
+	p.shell("kafsck repair --apply --keep-in kept-again --accept-loss __share_group_state-0 " + dir)
 	p.mayStart(dir)
 	steps := strings.ReplaceAll(p.shell("kafsck groups "+dir+" 2>&1"), "HOST:PORT", cluster.Address())
 	cluster.StartNode(0)

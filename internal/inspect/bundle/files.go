@@ -92,7 +92,7 @@ func (b *builder) registerNames(t *logdir.Target) {
 	if p := t.Partition; p != nil && p.HasName {
 		b.names.registerTopic(p.ParsedName.Topic)
 	}
-	for dir := range b.directories(t) {
+	for dir := range b.directories(t) { //nolint:errcheck // listFiles reports a partition that is listed in part
 		for _, e := range dir.files {
 			if e.ParsedName.Kind == logdir.KindUnknown {
 				b.names.registerName(e.Name)
