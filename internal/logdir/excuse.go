@@ -49,7 +49,7 @@ func (p *Partition) Await(ctx context.Context, condition func() bool) bool {
 // the end, of the newest segment. It also has one if the damage is gone when the log is read again.
 func (w *liveWriteFilter) explain(f *finding.Finding) string {
 	// An unfinished write can only explain damage to a batch as a whole, not to a record inside it.
-	isBrokenBatch := f.Detail.Record == nil && f.Code.Class() == finding.BrokenBytes
+	isBrokenBatch := f.Detail.Record == nil && f.Code.IsUnreadable()
 	if f.Severity == finding.Info || !isBrokenBatch {
 		return ""
 	}
