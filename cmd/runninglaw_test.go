@@ -19,7 +19,7 @@ import (
 
 // onlyAtStartup are exceptions to the law. They say what a startup does with the files, and the running broker has
 // passed its startup.
-var onlyAtStartup = []finding.Code{finding.FileName, finding.LoadFails, finding.PartitionStray, finding.TopicIDMismatch}
+var onlyAtStartup = []finding.Code{finding.FileName, finding.LoadFails, finding.LogStartLost, finding.PartitionStray, finding.TopicIDMismatch}
 
 // onlyRecoveryPoint is the other exception. Its only evidence is a recovery point, which a running broker writes once
 // a minute, too seldom to confirm a loss.

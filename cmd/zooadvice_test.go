@@ -151,7 +151,8 @@ func (x *trial) carryOut(code sanity.Code, call *finding.Call) {
 	case repairs(code, call):
 		require(exit == 0 && !slices.ContainsFunc(x.check(x.paths...), hasCode), "the finding remains")
 	default:
-		showsDoubt := exit == 1 && strings.Contains(said, "records may be missing: ")
+		lacksEvidence := strings.Contains(said, "records may be missing: ") || strings.Contains(said, "something to decide before you start")
+		showsDoubt := exit == 1 && lacksEvidence
 		require(exit == 0 || exit == 3 || showsDoubt, "the command fails")
 		hasNothingToShow := f.Severity == sanity.Info && code != finding.TimestampUnit
 		require(hasNothingToShow || shows(call, f, exit, said), "the output doesn't show the damage")

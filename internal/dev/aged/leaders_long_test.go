@@ -30,6 +30,9 @@ func TestAnOfflinePartitionTakesItsRecordsFromARunningReplica(t *testing.T) {
 					t.Fatal(decisions)
 				}
 				a.takeFromRunning(decisions[0])
+				if name == "a new disk" { // the copy has no checkpoint, so only its leader epochs show the deleted records
+					a.run(lastCommand(a.requireStart("later").Command, "OUT", t.TempDir())...)
+				}
 				if left := a.ask("status").of("problem"); len(left) > 0 {
 					t.Error(left)
 				}
