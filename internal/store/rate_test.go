@@ -113,16 +113,17 @@ func TestOnlyTheSizeOfALogShowsUnusedSpace(t *testing.T) {
 		segmentBytes int64 // 0 if it is unknown
 		want         Zeros
 	}{
-		"whole mebibytes":               {endedLog{size: 3 << 20}, 0, PreallocatedZeros},
-		"a round decimal size":          {endedLog{size: 500_000}, 0, PreallocatedZeros},
-		"whole pages":                   {endedLog{size: 5 * pageSize}, 0, UnclearZeros},
-		"a page of zeros":               {endedLog{after: pageSize}, 0, UnclearZeros},
-		"less than a page":              {endedLog{after: pageSize - 1}, 0, UnwrittenZeros},
-		"the size of a segment":         {endedLog{size: 9001}, 9001, PreallocatedZeros},
-		"a byte less":                   {endedLog{size: 9000}, 9001, UnwrittenZeros},
-		"round, but not segment.bytes":  {endedLog{size: 1 << 20}, 2 << 20, UnwrittenZeros},
-		"trimmed by a restart":          {endedLog{size: 9000, config: "log.preallocate=true"}, 1 << 20, UnwrittenZeros},
-		"the broker's odd segment size": {endedLog{size: 9001, config: "log.segment.bytes=9001"}, 0, PreallocatedZeros},
+		"whole mebibytes":                 {endedLog{size: 3 << 20}, 0, PreallocatedZeros},
+		"a round decimal size":            {endedLog{size: 500_000}, 0, PreallocatedZeros},
+		"whole pages":                     {endedLog{size: 5 * pageSize}, 0, UnclearZeros},
+		"a page of zeros":                 {endedLog{after: pageSize}, 0, UnclearZeros},
+		"less than a page":                {endedLog{after: pageSize - 1}, 0, UnwrittenZeros},
+		"the size of a segment":           {endedLog{size: 9001}, 9001, PreallocatedZeros},
+		"a byte less":                     {endedLog{size: 9000}, 9001, UnwrittenZeros},
+		"round, but not segment.bytes":    {endedLog{size: 1 << 20}, 2 << 20, UnwrittenZeros},
+		"trimmed by a restart":            {endedLog{size: 9000, config: "log.preallocate=true"}, 1 << 20, UnwrittenZeros},
+		"nearly full, if it preallocates": {endedLog{after: 100, config: "log.preallocate=true"}, 0, UnclearZeros},
+		"the broker's odd segment size":   {endedLog{size: 9001, config: "log.segment.bytes=9001"}, 0, PreallocatedZeros},
 	} {
 		c.log.broker = "crashed"
 		s, f := c.log.open(t, finding.LogZeroTail)

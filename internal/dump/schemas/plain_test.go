@@ -124,3 +124,15 @@ func TestAFileDecidesOnlyForItsSide(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatBeginsLikeAFrame(t *testing.T) {
+	rest := strings.Repeat("x", 16)
+	for data, want := range map[string]bool{
+		"\x00\x00\x00\x00\x07": true, "\x02\x00\x00\x00\x07": false, "\x00\x00\x00\x00\x00": false, "\x00\x01\x00\x00\x00": false,
+		"\x01" + rest: true, "\x02" + rest: false, "\x01" + rest[1:]: false,
+	} {
+		if got := beginsLikeID([]byte(data)) || beginsLikeGUID([]byte(data)); got != want {
+			t.Errorf("%q: got %t", data, got)
+		}
+	}
+}
