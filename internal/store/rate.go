@@ -12,13 +12,16 @@ import (
 // where that file is. Every command that reports such a finding asks here, so that all give the same verdict.
 
 // Rate gives a finding about a file of a partition its severity. It considers how the log ends, whether a running broker is
-// writing the file, and whether it was packed beside one. The end is only rated if the finding is about log, which may be nil.
+// writing the file, and whether it was packed beside one. The end is only rated if the finding is about log. That is nil
+// if the caller's view confirms the finding, which saves reading the damage again beside a running broker.
 func (s *Store) Rate(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) {
-	if log != nil && log.Path == f.File && log.ParsedName.Kind == logdir.KindLog && f.Code.IsTail() {
-		s.rateEnd(p, log, f)
-	}
-	if why := p.UnfinishedWrite(f); why != "" {
-		excuse(f, why)
+	if log != nil {
+		if log.Path == f.File && log.ParsedName.Kind == logdir.KindLog && f.Code.IsTail() {
+			s.rateEnd(p, log, f)
+		}
+		if why := p.UnfinishedWrite(f); why != "" {
+			excuse(f, why)
+		}
 	}
 	evidence.ExcuseIfPacked(p, f, s.Evidence)
 }
