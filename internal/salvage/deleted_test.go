@@ -89,12 +89,13 @@ func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 		batches         int64
 		isHidden        bool
 	}{
-		"a fixture":                       {log: "a b c d", options: everything, batches: 2},
-		"a fixture from a copy":           {log: "a b c d", isCopy: true, options: everything, batches: 2},
-		"a rescue":                        {log: "a b c d", batches: 4, isHidden: true},
-		"a rescue from a copy":            {log: "a b c d", isCopy: true, batches: 4, isHidden: true},
-		"a copy whose epochs may be late": {log: "a | b c d", isCopy: true, batches: 4},
-		"for another log dir":             {log: "a b c d", isMoved: true},
+		"a fixture":                         {log: "a b c d", options: everything, batches: 2},
+		"a fixture from a copy":             {log: "a b c d", isCopy: true, options: everything, batches: 2},
+		"a rescue":                          {log: "a b c d", batches: 4, isHidden: true},
+		"a rescue whose epochs may be late": {log: "a | b c d", batches: 4, isHidden: true},
+		"a rescue from a copy":              {log: "a b c d", isCopy: true, batches: 4, isHidden: true},
+		"a copy whose epochs may be late":   {log: "a | b c d", isCopy: true, batches: 4},
+		"for another log dir":               {log: "a b c d", isMoved: true},
 	} {
 		dir := replicaOf(t, c.log)
 		if err := os.WriteFile(filepath.Join(dir, "leader-epoch-checkpoint"), []byte("0\n1\n0 2\n"), 0o600); err != nil {

@@ -1,11 +1,14 @@
 package store
 
 import (
+	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestEveryOverlappingLackIsFound(t *testing.T) {
@@ -21,5 +24,68 @@ func TestEveryOverlappingLackIsFound(t *testing.T) {
 				t.Errorf("offsets %d to %d: got %v, want %v", first, last, got, want)
 			}
 		}
+	}
+}
+
+// logsAt writes a copied partition with one batch at each offset, in the log of the same name. change may alter the logs first.
+func logsAt(t *testing.T, isLegacy bool, change func(logs map[string][]byte), bases ...int64) (*Store, *logdir.Partition) {
+	logs := map[string][]byte{}
+	for _, base := range bases {
+		log := batchtest.NewBatch(base, 1000, batchtest.KV("k", "v")).Encode()
+		if isLegacy {
+			log = batchtest.Message{Offset: base, Value: []byte("v")}.Append(nil)
+		}
+		logs[batchtest.FileName(base, ".log")] = log
+	}
+	if change != nil {
+		change(logs)
+	}
+	dir := filepath.Join(t.TempDir(), "t-0")
+	for name, log := range logs {
+		write(t, filepath.Join(dir, name), string(log))
+	}
+	_, s := configOf(t, dir, Options{})
+	return s, s.Targets()[0].Partition
+}
+
+func TestWhichGapOfWholeSegmentsIsADoubt(t *testing.T) {
+	later := batchtest.FileName(5, ".log")
+	emptied := func(logs map[string][]byte) { logs[later] = nil }
+	for name, c := range map[string]struct {
+		isLegacy bool
+		next     int64
+		change   func(logs map[string][]byte)
+		isDoubt  bool
+	}{
+		"no gap":                             {next: 1},
+		"a gap":                              {next: 5, isDoubt: true},
+		"before an empty log":                {next: 5, change: emptied, isDoubt: true},
+		"between messages":                   {isLegacy: true, next: 5, isDoubt: true},
+		"after messages that a repair ended": {isLegacy: true, next: 5, change: emptied},
+		"before damage": {next: 5, change: func(logs map[string][]byte) {
+			logs[later] = append(make([]byte, 200), logs[later]...)
+		}},
+		"beside the output of a cleaner": {next: 5, change: func(logs map[string][]byte) { logs[later+".swap"] = logs[later] }},
+	} {
+		s, p := logsAt(t, c.isLegacy, c.change, 0, c.next)
+		isGap := func(f finding.Finding) bool { return f.Code == finding.OffsetGap }
+		if lacks := s.Lacking(p, offsets.All); slices.ContainsFunc(lacks, isGap) != c.isDoubt {
+			t.Errorf("%s: %v", name, lacks)
+		}
+	}
+}
+
+func TestEachLackIsAroundOneLog(t *testing.T) {
+	withEmptyHead := func(logs map[string][]byte) { logs[batchtest.FileName(0, ".log")] = nil }
+	s, p := logsAt(t, false, withEmptyHead, 3, 5, 6, 9)
+	var got []int64
+	for _, log := range p.Logs() {
+		base := log.ParsedName.BaseOffset
+		for _, lack := range s.LackingAround(p, base, base+min(1, log.Size)) {
+			got = append(got, lack.Offset)
+		}
+	}
+	if !slices.Equal(got, []int64{0, 4, 7}) {
+		t.Errorf("the lacks begin at %v", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -331,5 +332,24 @@ func TestAVerifiedSegmentThatVanishesFailsTheNextRun(t *testing.T) {
 		if r := g.scrubDue(); r.Outcome == outcome.Fine || len(r.verified) != 1 {
 			t.Errorf("without segment %d: %+v, after reading %q", segment, r.Summary, r.verified)
 		}
+	}
+}
+
+func TestALogThatGrowsAfterItsListingIsVerified(t *testing.T) {
+	g := generate(t, 1, batchtest.Plain())
+	locktest.Hold(t, g.dir)
+	active := g.file(closedSegments, ".log")
+	var once sync.Once
+	r := g.scrub(Options{Every: week, Bytes: 1 << 30}, logdir.FSOptions{Open: func(path string) (logdir.Opened, int64, error) {
+		if filepath.Ext(path) == ".log" {
+			once.Do(func() {
+				next := batchtest.NewBatch(g.partition.NextOffset(), 1_800_000_000_000, batchtest.KV("k", "v"))
+				g.must(os.WriteFile(active, next.Append(g.read(active)), 0o644))
+			})
+		}
+		return readonly.Open(path)
+	}})
+	if !slices.Contains(r.verified, active) {
+		t.Errorf("it has only verified %q", r.verified)
 	}
 }
