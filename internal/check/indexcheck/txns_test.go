@@ -449,3 +449,17 @@ func TestAnEntryPastADamagedEndStaysUncheckedWithoutOpenAt(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestCompactionExplainsAFallingStableOffset(t *testing.T) {
+	falling := aborts{{1, 15, 20, 21}, {1, 25, 30, 5}}
+	markers := []Batch{abortAt(20, Abort{FirstOffset: 15}), abortAt(30, Abort{FirstOffset: 25})}
+	inGap := []Batch{markers[0], abortAt(30, Abort{FirstOffset: 25, Gaps: offsets.Spans{{First: 5, Last: 5}}})}
+	compacted := rolled
+	compacted.Compacted = true
+	runTxnRows(t, []txnRow{
+		{"before the segment", falling, markers, compacted, "ok ok", ""},
+		{"in a gap", falling, inGap, compacted, "ok ok", ""},
+		{"without compaction", falling, inGap, rolled, "ok not-increasing", ""},
+		{"at a batch of the segment", aborts{falling[0], {1, 25, 30, 15}}, markers, compacted, "ok not-increasing", ""},
+	})
+}
