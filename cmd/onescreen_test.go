@@ -80,7 +80,7 @@ func checkOutageScreens(ctx context.Context, t *testing.T, args ...string) (stat
 	}
 	givesUp := func(cost string) bool { return strings.Contains(cost, "It gives up") }
 	acceptsLoss := slices.ContainsFunc(want.Costs, givesUp) || strings.Contains(statusScreen.all(), "--accept-loss")
-	if acceptsLoss && !regexp.MustCompile(`(?m)^ +records missing\n  (partition|where) `).MatchString(statusScreen.all()) {
+	if acceptsLoss && !regexp.MustCompile(`(?m)^ +records missing( +effect)?\n  (partition|where) `).MatchString(statusScreen.all()) {
 		t.Errorf("%s hides a loss that its command accepts:\n%s", statusScreen.command, statusScreen.all())
 	}
 	plan = runOnScreen(ctx, "repair", args)

@@ -25,7 +25,7 @@ var markerReleases = map[logdir.Marker]kafkaversion.Range{
 // (LogManager.loadLogs).
 var remoteCacheReleases = kafkaversion.Since(3, 5)
 
-const noPartition = "the broker does not start: the name isn't valid for a partition"
+const noPartition = "the broker does not start"
 
 // refusesMarker reports whether the release can't parse the name because of its
 // marker.

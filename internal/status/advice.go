@@ -80,7 +80,11 @@ func (a Advice) isPlainRepair() bool {
 // rebuild a file although the advised repair does that along with its other steps.
 func (s *Report) toDoAbout(p *repair.Remedy) string {
 	switch {
-	case !s.Applies() || !p.Planned || p.Action != advice.ToRebuildIndex:
+	case !s.Applies() || !p.Planned:
+		return p.Why
+	case p.Action == advice.ToRepair && p.Replica == nil: // "move it away" alone would read like a task for the operator
+		return "the repair will " + p.Why
+	case p.Action != advice.ToRebuildIndex:
 		return p.Why
 	case p.Indexes == nil:
 		return "repair its snapshots"

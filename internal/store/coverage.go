@@ -82,6 +82,14 @@ func (c Coverage) WithoutReported(reason Reading, reported int64) Coverage {
 	return c
 }
 
+// WithoutReportedOrphans is WithoutReported for both kinds of indexes without a .log.
+func (c Coverage) WithoutReportedOrphans(reported int64) Coverage {
+	if c.tallies[LogAbsent].Count+c.tallies[IndexAlone].Count <= reported {
+		c.tallies[LogAbsent], c.tallies[IndexAlone] = Tally{}, Tally{}
+	}
+	return c
+}
+
 // Has reports whether the run has left out any file for this reason.
 func (c Coverage) Has(reason Reading) bool {
 	return slices.ContainsFunc(c.LeftOut(), func(t Tally) bool { return t.Reading == reason })

@@ -203,3 +203,16 @@ func (s *Store) WithoutLog(p *logdir.Partition, err error) error {
 type lostLogsError struct{ error }
 
 func (lostLogsError) Outcome() outcome.Outcome { return outcome.Damage }
+
+// IndexesWithoutLog counts the indexes that are left of the segment whose .log is missing at a path.
+func (s *Store) IndexesWithoutLog(log string) int {
+	p, err := s.fs.Partition(filepath.Dir(log))
+	if err != nil {
+		return 0
+	}
+	i, found := p.FindSegment(logdir.ParseName(filepath.Base(log)).BaseOffset)
+	if !found || p.Segments[i].Log != nil {
+		return 0
+	}
+	return len(p.Segments[i].Indexes())
+}

@@ -38,7 +38,9 @@ func placeOf(s *store.Store, f *finding.Finding, p *logdir.Partition, d *logdir.
 		path = logdir.Parent(path)
 	}
 	inArchive := s.FS().InArchive(path)
-	copied := isCopy(s, path)
+	// A directory such as orders-0.bak is a copy, but one that is in the way of its broker's startup.
+	stopsBroker := f.Code == finding.FileName && f.Severity == finding.Error && d != nil && logdir.Parent(path) == d.Path
+	copied := isCopy(s, path) && !stopsBroker
 	switch {
 	case isPasted(s, path):
 		return pasted

@@ -20,10 +20,15 @@ func startupRepairsAll(f *fault) bool {
 
 func leaveToStartup(f *fault) advice.Step {
 	isOther := func(o *finding.Finding) bool { return o.Code != finding.LogTornTail && !o.Detail.MayHideBatches }
+	isDeletion := func(o *finding.Finding) bool { return o.Code == finding.PartitionDelete && o.Severity > finding.Info }
+	why := "broker startup normally repairs this by itself"
 	if !slices.ContainsFunc(f.peers, isOther) { // to call that a repair would hide that records may be gone
-		return because("broker startup cuts off such an end by itself", checkStartup(f))
+		why = "broker startup cuts off such an end by itself"
 	}
-	return because("broker startup normally repairs this by itself", checkStartup(f))
+	if slices.ContainsFunc(f.all, isDeletion) {
+		why = "broker startup normally repairs the damage, but it also removes deleted partitions for good"
+	}
+	return because(why, checkStartup(f))
 }
 
 // startupRepairs reports whether a broker repairs a fault when it starts. It deletes the newest producer

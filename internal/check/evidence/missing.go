@@ -315,14 +315,14 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	case m.MayBeMore && unreadable == "":
 		lost = "at least " + lost
 	}
-	// If a file may still have the records, the message names that file instead of the evidence.
+	// The message only names the evidence if there is neither a visible cause nor a file that may still have the records.
 	switch {
 	case unreadable != "":
 		f.Message = fmt.Sprintf("kafsck can't read %s, so at least %s", unreadable, lost)
 	case len(ignored) > 0:
 		f.Message = fmt.Sprintf("%s; the records may be in %s, which a broker ignores because of its name", lost, ignored[0])
 	default:
-		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
+		f.Message = lost + cmp.Or(a.visibleCause(m), " (evidence in "+m.FurthestEvidence()+")")
 	}
 	f.Internal.InCopy = situation.PlaceOf(a.partition).Value == situation.Copy
 	// The usual consequence applies to a loss at the end of the partition.
@@ -333,14 +333,21 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Broker = "if remote storage lacks them too, consumers can't read these offsets once the local segments have expired"
 	case maxOffset < a.StartOffset: // before the first log; once this replica leads, its followers delete the offsets too
 		f.Broker = followersDeleteToo
-	case maxOffset < math.MaxInt64 && m.Position >= 0: // a log is cut short, perhaps in a batch, where recovery truncates it
-		f.Broker = "replication never fills the gap; consumers skip it, unless damage stops them first"
+	case maxOffset < math.MaxInt64 && a.followsDamage(m): // the finding about that damage says what consumers get
+		f.Broker = "replication never fills the gap"
 	case maxOffset < math.MaxInt64: // between two logs
 		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
 	case f.Internal.InCopy:
 		f.Broker = "this copy ends too early, so its readers don't get these records"
 	}
 	a.Findings = append(a.Findings, f)
+}
+
+// followsDamage reports whether a log has bytes after its last intact batch, where a missing range begins.
+func (a *stateBuilder) followsDamage(m *Missing) bool {
+	return m.Position >= 0 && slices.ContainsFunc(a.partition.Segments, func(s logdir.Segment) bool {
+		return s.Log != nil && s.Log.Path == m.File && s.Log.Size > m.Position
+	})
 }
 
 // isReportedAsDamage reports whether the finding about damaged bytes at the end of a log already names all offsets of a

@@ -40,7 +40,7 @@ func TestLayouts(t *testing.T) {
 		want    string
 	}{
 		"long names displace the damage": {oneBroker, Options{Width: 80}, `
-                                records missing
+                                records missing          effect
   partition                    if started   if repaired  until repaired
   dbserver1.inventory.customers-12
                                12,345,678           412
@@ -50,7 +50,7 @@ func TestLayouts(t *testing.T) {
   orders-3                              9             0  consumers stop
   total                  up to 12,393,993  up to 48,718`},
 		"a pipe keeps the damage": {oneBroker[2:], Options{}, `
-                                             records missing
+                                             records missing      effect
   partition              damage          if started  if repaired  until repaired
   __consumer_offsets-37  zeroed end        up to 96     up to 96  startup fails
   orders-3               wrong checksum           9            0  consumers stop

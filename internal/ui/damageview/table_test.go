@@ -110,7 +110,7 @@ func TestCutRowsAreCountedAndStayInTheTotal(t *testing.T) {
 	}
 	damage[0].FurtherFaults = 1
 	table := New(damage, Options{Width: 80})
-	want := `                               records missing
+	want := `                               records missing      effect
   partition  damage        if started  if repaired  until repaired
   a-0        2 faults             182            0
   b-0        torn end               4            4

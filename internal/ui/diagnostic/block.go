@@ -31,6 +31,8 @@ type Layout struct {
 	InFullFlag string
 	// IsOneFault means that all warnings and errors have one cause, so that the summary counts them once.
 	IsOneFault bool
+
+	inBlocks []*finding.Finding // all that Blocks lays out
 }
 
 // mostInFull is the number of findings up to which a block describes all of them.
@@ -48,6 +50,7 @@ type heading struct {
 // Blocks returns the lines of each block, the block with the worst finding first. The problems that a baseline has
 // come after the new ones.
 func (l Layout) Blocks(findings []*finding.Finding) [][]string {
+	l.inBlocks = findings
 	var headings []heading
 	members := map[heading][]*finding.Finding{}
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), newAndWorstFirst) {
@@ -131,7 +134,7 @@ func SeverityWord(code finding.Code, severity finding.Severity) (string, paint.S
 }
 
 // Title says in a few words what is wrong. That is the title of the code, unless it would call intact data damaged or
-// lost, or make an error sound normal.
+// lost.
 func Title(f *finding.Finding) string {
 	switch {
 	case f.Internal.TooNew:
@@ -144,8 +147,6 @@ func Title(f *finding.Finding) string {
 		return "the directory of a partition is missing"
 	case f.Code == finding.RecordsMissing: // they may be in a renamed log, or in another replica
 		return "records are missing"
-	case f.Code == finding.TimeIndexPreallocated && f.Severity == finding.Error:
-		return "a .timeindex wrongly ends in zeros"
 	}
 	explanation, _ := finding.Explain(f.Code)
 	return explanation.Title
@@ -189,6 +190,10 @@ func Resumption(f *finding.Finding) string {
 
 // place names the file of a finding and the part of it. A path is never broken, so that it can be copied.
 func (l Layout) place(label string, f *finding.Finding) []string {
+	if followsIntactLog(f, l.inBlocks) {
+		dir, log := text.Quote(filepath.Dir(f.File)), text.Quote(filepath.Base(f.File))
+		return l.field(label, []string{dir + ",", affectedOffsets(f) + ",", "after " + log})
+	}
 	path := text.Quote(finding.ShownPath(f))
 	if part := PartOfFile(f); part != "" {
 		return l.field(label, []string{path + ",", part})

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
 )
@@ -32,10 +34,22 @@ func (v *rebuildView) listsFaultyLogs() bool {
 	return hasAny && v.Format == ui.Text && v.SharesTerminal() && !v.Quiet && !v.onlySnapshots()
 }
 
+// coverageBesideList leaves out the indexes of the missing logs that the list names.
+func (v *rebuildView) coverageBesideList() store.Coverage {
+	if !v.listsFaultyLogs() {
+		return v.coverage
+	}
+	var indexes int64
+	for _, f := range v.faultsOfLogs() {
+		indexes += int64(v.store.IndexesWithoutLog(f.File))
+	}
+	return v.coverage.WithoutReportedOrphans(indexes)
+}
+
 func (v *rebuildView) printFaultyLogs() {
 	switch {
 	case v.listsFaultyLogs():
-		v.Stderr("", "New indexes can't fix what is wrong with "+ui.CountLogs(v.faultsOfLogs(), "log")+":")
+		v.Stderr("", "New indexes can't fix "+theseLogs(v.faultsOfLogs())+":")
 		v.printEntriesOfLogs()
 	case v.Format == ui.Text:
 		v.Show(v.held.lostPartitions...)
@@ -43,6 +57,28 @@ func (v *rebuildView) printFaultyLogs() {
 			v.printProblems(plan)
 		}
 	}
+}
+
+func theseLogs(faults []finding.Finding) string {
+	logs := map[string]bool{}
+	for i := range faults {
+		logs[faults[i].File] = true
+	}
+	if len(logs) == 1 {
+		return "this log"
+	}
+	return "these " + text.Count(len(logs), "log")
+}
+
+// listHasAllRefused reports whether a count of the segments that a dry run has refused would only repeat the list.
+func (v *rebuildView) listHasAllRefused() bool {
+	listed := 0
+	for _, plan := range v.held.faultyLogs {
+		if v.totals.IsRefused(plan) {
+			listed++
+		}
+	}
+	return v.totals.IsDryRun() && v.listsFaultyLogs() && listed == v.totals.Segments.Refused
 }
 
 func (v *rebuildView) printEntriesOfLogs() {
@@ -53,7 +89,8 @@ func (v *rebuildView) printEntriesOfLogs() {
 
 // printBesideList prints what there is to say about a segment apart from the entry of its log.
 func (v *rebuildView) printBesideList(plan *rebuild.Plan) {
-	if onlyRepeatsDamage := plan.Spared && len(plan.Notes) == 1; !onlyRepeatsDamage {
+	// Further notes say what the old indexes do if the log stays as it is. That only matters once others have been rebuilt.
+	if onlyRepeatsDamage := plan.Spared && (len(plan.Notes) == 1 || v.totals.IsDryRun()); !onlyRepeatsDamage {
 		v.printNotes(plan)
 	}
 	if plan.Err == nil && !plan.Spared { // the new indexes may end at the damage

@@ -77,7 +77,7 @@ func CostLines(p *ui.Printer, next status.Advice) []string {
 		for _, l := range next.LeavesMissing {
 			partitions = append(partitions, l.Partition)
 		}
-		sentences = append(sentences, "This repair doesn't fix "+text.FirstFew(partitions)+", so run status again afterwards.")
+		sentences = append(sentences, "The repair below doesn't fix "+text.FirstFew(partitions)+", so run status again after it.")
 	}
 	return append(p.Paragraph("", strings.Join(sentences, " ")), p.CostLines(next.Costs.BesideLosses())...)
 }
