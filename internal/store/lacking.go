@@ -70,8 +70,7 @@ func (s *Store) LackingAround(p *logdir.Partition, base, end int64) (lacks Lacks
 	for _, gap := range evidence.GapsAround(p, base, end) {
 		for _, f := range s.Lacking(p, gap) {
 			isOfEarlierLog := f.Offset < base && !isFirstLog
-			isRepeated := len(lacks) > 0 && lacks[len(lacks)-1].Offset >= f.Offset
-			if !isOfEarlierLog && !isRepeated && !s.hasSkippedLogOf(p, &f) {
+			if !isOfEarlierLog && !s.hasSkippedLogOf(p, &f) {
 				lacks = append(lacks, f)
 			}
 		}

@@ -66,6 +66,7 @@ func TestWhichGapOfWholeSegmentsIsADoubt(t *testing.T) {
 			logs[later] = append(make([]byte, 200), logs[later]...)
 		}},
 		"beside the output of a cleaner": {next: 5, change: func(logs map[string][]byte) { logs[later+".swap"] = logs[later] }},
+		"beside its unfinished output":   {next: 5, change: func(logs map[string][]byte) { logs[later+".cleaned"] = logs[later] }},
 	} {
 		s, p := logsAt(t, c.isLegacy, c.change, 0, c.next)
 		isGap := func(f finding.Finding) bool { return f.Code == finding.OffsetGap }
@@ -87,5 +88,8 @@ func TestEachLackIsAroundOneLog(t *testing.T) {
 	}
 	if !slices.Equal(got, []int64{0, 4, 7}) {
 		t.Errorf("the lacks begin at %v", got)
+	}
+	if all := s.Lacking(p, offsets.All); len(all) != len(got) {
+		t.Errorf("the whole partition lacks %v", all)
 	}
 }

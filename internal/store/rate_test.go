@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -133,6 +135,25 @@ func TestOnlyTheSizeOfALogShowsUnusedSpace(t *testing.T) {
 		p := s.Targets()[0].Partition
 		if got := s.ZerosAtEnd(p, p.Newest().Log, f.Position); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestATopicThatNeverPreallocatesHasNoUnusedSpace(t *testing.T) {
+	path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
+	_, s := configOf(t, path, Options{})
+	clusters, err := s.Clusters()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for value, want := range map[string]Zeros{"false": UnwrittenZeros, "true": UnclearZeros} {
+		clusters[0].Configs[cluster.Resource{Type: "topic", Name: "many"}] = map[string]string{"preallocate": value}
+		_, s = configOf(t, path, Options{Clusters: clusters})
+		p := s.Targets()[0].Partition
+		log := *p.Newest().Log
+		log.Size += pageSize
+		if got := s.ZerosAtEnd(p, &log, p.Newest().Log.Size); got != want {
+			t.Errorf("preallocate=%s: got %d, want %d", value, got, want)
 		}
 	}
 }

@@ -70,17 +70,13 @@ func (a *stateBuilder) hasIntactBorders(g gap) bool {
 	return len(before.Trailing()) == 0 && !mayBeGivenUp
 }
 
-// showsCompaction reports whether the partition has a file that a cleaner is writing, is in the checkpoint of another
-// replica's cleaner, or has traces in any log.
+// showsCompaction reports whether the partition is in the checkpoint of another replica's cleaner, or has traces in
+// any log. Its own checkpoint and a cleaner's files have already made its policy known.
 func (a *stateBuilder) showsCompaction() bool {
-	if slices.ContainsFunc(a.partition.Leftovers, isOutputOfCleaner) || a.swaps != nil || a.logDir.cleanedElsewhereTo(a.partition) > 0 {
+	if a.logDir.cleanedElsewhereTo(a.partition) > 0 {
 		return true
 	}
 	return slices.ContainsFunc(a.nonEmptyLogs, func(s *logdir.Segment) bool { return a.tracesIn([]*logdir.Segment{s}, 0).any() })
-}
-
-func isOutputOfCleaner(e logdir.Entry) bool {
-	return e.ParsedName.Suffix == logdir.Cleaned || e.ParsedName.Suffix == logdir.Swap
 }
 
 // doubt returns the warning about a gap, which belongs to the log after it.

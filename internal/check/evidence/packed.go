@@ -291,3 +291,7 @@ func (s vanishedSegment) isOverAge() bool {
 	// An assumed limit is wrong if the broker would have deleted the segment long before the copy.
 	return overdueMs > 0 && (r.MsKnown || overdueMs < longestDelay.Milliseconds())
 }
+
+func isOutputOfCleaner(e logdir.Entry) bool {
+	return e.ParsedName.Suffix == logdir.Cleaned || e.ParsedName.Suffix == logdir.Swap
+}

@@ -353,3 +353,19 @@ func TestALogThatGrowsAfterItsListingIsVerified(t *testing.T) {
 		t.Errorf("it has only verified %q", r.verified)
 	}
 }
+
+func TestAClosedLogThatChangesAfterItsListingStaysDue(t *testing.T) {
+	g := generate(t, 1, batchtest.Plain())
+	locktest.Hold(t, g.dir)
+	closed := g.file(closedSegments-1, ".log")
+	var once sync.Once
+	r := g.scrub(Options{Every: week, Bytes: 1 << 30}, logdir.FSOptions{Open: func(path string) (logdir.Opened, int64, error) {
+		if filepath.Ext(path) == ".log" { // as when a follower truncates its log
+			once.Do(func() { g.must(os.Truncate(closed, 0)) })
+		}
+		return readonly.Open(path)
+	}})
+	if slices.Contains(r.verified, closed) || !slices.Contains(r.verified, g.file(0, ".log")) {
+		t.Errorf("it has verified %q", r.verified)
+	}
+}
