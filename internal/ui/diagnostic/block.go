@@ -133,8 +133,7 @@ func SeverityWord(code finding.Code, severity finding.Severity) (string, paint.S
 	return "note", paint.BoldCyan
 }
 
-// Title says in a few words what is wrong. That is the title of the code, unless it would call intact data damaged or
-// lost.
+// Title says in a few words what is wrong. That is the title of the code, unless it would call intact data damaged or lost.
 func Title(f *finding.Finding) string {
 	switch {
 	case f.Internal.TooNew:

@@ -89,7 +89,7 @@ func (v *rebuildView) printEntriesOfLogs() {
 
 // printBesideList prints what there is to say about a segment apart from the entry of its log.
 func (v *rebuildView) printBesideList(plan *rebuild.Plan) {
-	// Further notes say what the old indexes do if the log stays as it is. That only matters once others have been rebuilt.
+	// Further notes say what the old indexes do if the log stays as it is. A dry run only advises to repair it.
 	if onlyRepeatsDamage := plan.Spared && (len(plan.Notes) == 1 || v.totals.IsDryRun()); !onlyRepeatsDamage {
 		v.printNotes(plan)
 	}
