@@ -3,10 +3,10 @@
 # These arguments build the same binary as the release, with its version:
 #   --build-arg VERSION=1.2.3 --build-arg COMMIT="$(git rev-parse HEAD)"
 #   --build-arg DATE="$(TZ=UTC0 git show -s --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)"
-#   --build-arg GO=go1.26.N    (as "kafsck version" prints it; the default is the Go of the image below)
+#   --build-arg GO=go1.27.N    (as "kafsck version" prints it; the default is the Go of the image below)
 #
 # Only BuildKit and Podman set BUILDPLATFORM. Without a default, Docker's classic builder rejects this line.
-FROM --platform=${BUILDPLATFORM:-linux} docker.io/library/golang:1.26.11@sha256:957952ae74dc010608717144399a59a2c6e82ea03d63be1c7ff6577c5a135f93 AS build
+FROM --platform=${BUILDPLATFORM:-linux} docker.io/library/golang:1.27.5 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

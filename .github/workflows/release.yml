@@ -20,7 +20,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false # a cache would also bring the results of earlier tests
       - run: sudo .ci/run --install test
@@ -39,7 +39,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
       - run: .ci/run vulnerabilities
@@ -61,7 +61,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false # what is published comes from nobody's cache
       - run: .ci/run vulnerabilities
@@ -91,7 +91,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26" # the image is built with this Go, because the Containerfile's may lack security fixes
+          go-version: "1.27" # the image is built with this Go, because the Containerfile's may lack security fixes
           check-latest: true
           cache: false
       - run: docker build -f Containerfile --build-arg GO="$(go env GOVERSION)" -t kafsck . && docker run --rm kafsck version

@@ -25,7 +25,7 @@ const DefaultKafkaVersion = "4.4.0"
 // a flag that they don't define.
 const versionEnv = "KAFSCK_KAFKA_VERSION"
 
-const needs = "the kafka build tag needs a JDK 17 or newer (java, javac) and Maven 3.6 or newer (mvn), on PATH or under JAVA_HOME"
+const needs = "the kafka build tag needs a JDK 25 or newer (java, javac) and Maven 3.10 or newer (mvn), on PATH or under JAVA_HOME"
 
 //go:embed java
 var sources embed.FS

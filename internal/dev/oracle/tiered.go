@@ -71,7 +71,7 @@ func (h harness) withLocalTieredStorage(version string) (harness, error) {
 		return harness{}, fmt.Errorf("oracle: %w", err)
 	}
 	defer os.RemoveAll(tmp)
-	cmd := exec.Command(mvn, "-q", "-B", "-Dstyle.color=never", "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy",
+	cmd := exec.Command(mvn, "-q", "-B", "-Dstyle.color=never", "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy",
 		"-Dartifact=org.apache.kafka:kafka-storage:"+version+":jar:"+classifier, "-DoutputDirectory="+tmp)
 	cmd.Dir = tmp
 	if out, err := cmd.CombinedOutput(); err != nil {

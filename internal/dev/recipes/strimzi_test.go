@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// strimziReleases run on Java 17; the model of 1.2.0 needs Java 21.
-var strimziReleases = []string{"0.45.0", "0.51.0"}
+var strimziReleases = []string{"0.45.0", "0.51.0", "1.2.0"}
 
 // The setting and the annotation of docs/kubernetes.md are those of Strimzi's own model,
 // from which its CRDs are generated.
@@ -44,7 +43,7 @@ func strimziJars(t *testing.T, release string) string {
 	t.Helper()
 	list := filepath.Join(t.TempDir(), "classpath")
 	err := setUp("mvn", "-q", "-B", "-f", "testdata/strimzi/pom.xml", "-Dstrimzi.version="+release,
-		"-Dmdep.outputFile="+list, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath")
+		"-Dmdep.outputFile="+list, "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath")
 	if err != nil {
 		t.Fatal(err)
 	}

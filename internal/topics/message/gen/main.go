@@ -83,7 +83,7 @@ func run(version, dir string) error {
 
 // fetch downloads a jar into dir with Maven.
 func fetch(dir, artifact, version string) (string, error) {
-	cmd := exec.Command("mvn", "-q", "-B", "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy",
+	cmd := exec.Command("mvn", "-q", "-B", "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy",
 		"-Dartifact=org.apache.kafka:"+artifact+":"+version, "-DoutputDirectory="+dir)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
