@@ -3,6 +3,7 @@ package triage
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -118,7 +119,9 @@ func (b *Baseline) read(r io.Reader) error {
 		switch {
 		case err == nil:
 			err = b.add(l)
-		case text.failure() == nil:
+		case text.failure() != nil:
+			err = text.failure()
+		default:
 			err = fmt.Errorf("%w. A baseline must be the saved output of sanity-check --format json", withoutGoNames(err))
 		}
 		if err != nil {
@@ -137,6 +140,9 @@ func (b *Baseline) read(r io.Reader) error {
 
 // withoutGoNames describes an error of the JSON decoder, whose own text may name the types of this package.
 func withoutGoNames(err error) error {
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		err = syntax.Err
+	}
 	wrong, isWrongType := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case !isWrongType:

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"iter"
@@ -57,19 +58,18 @@ func (t *baselineText) nextLine() {
 // objects yields the objects of the text, also from inside arrays such as jq --slurp makes. It ends after an error.
 func (t *baselineText) objects() iter.Seq2[line, error] {
 	return func(yield func(line, error) bool) {
-		decoder := json.NewDecoder(t)
-		decoder.UseNumber()
+		decoder := jsontext.NewDecoder(t, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 		inArray := false
 		for {
 			var l line
 			var err error
-			next := nextByte(decoder)
+			next := decoder.PeekKind()
 			isBracket := next == '[' && !inArray || next == ']' && inArray
 			if isBracket {
-				_, err = decoder.Token()
+				_, err = decoder.ReadToken()
 				inArray = !inArray
 			} else {
-				err = decoder.Decode(&l)
+				l, err = nextObject(decoder)
 			}
 			switch isEnd := errors.Is(err, io.EOF); {
 			case isEnd && inArray:
@@ -86,12 +86,15 @@ func (t *baselineText) objects() iter.Seq2[line, error] {
 	}
 }
 
-// nextByte returns the first byte of the decoder's next token without consuming it, or 0 if there is none.
-func nextByte(decoder *json.Decoder) byte {
-	decoder.More() // skips white space, and reads the byte into the buffer
-	var next [1]byte
-	_, _ = decoder.Buffered().Read(next[:])
-	return next[0]
+func nextObject(decoder *jsontext.Decoder) (l line, err error) {
+	value, err := decoder.ReadValue()
+	if err != nil {
+		return l, err
+	}
+	fields := json.NewDecoder(bytes.NewReader(value))
+	fields.UseNumber()
+	err = fields.Decode(&l)
+	return l, err
 }
 
 // failure returns why the text couldn't be read to its end, or nil.

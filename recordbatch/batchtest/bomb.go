@@ -2,6 +2,7 @@ package batchtest
 
 import (
 	"bytes"
+	"compress/gzip"
 	"fmt"
 
 	"github.com/golang/snappy"
@@ -60,7 +61,12 @@ func zeros(codec Codec, head []byte, n int64) []byte {
 	switch codec {
 	case Gzip: // members of 16 MiB
 		return repeated(appendStoredGzip(nil, head), n, 16<<20, func(n int) []byte {
-			return appendGzip(nil, make([]byte, n))
+			var member bytes.Buffer
+			w, err := gzip.NewWriterLevel(&member, gzip.BestCompression) // the default level doubles the size
+			must(0, err)
+			must(w.Write(make([]byte, n)))
+			must(0, w.Close())
+			return member.Bytes()
 		})
 	case Snappy: // xerial blocks of 1 MiB
 		how := Compression{SnappyBlock: 1 << 20}
