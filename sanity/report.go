@@ -70,8 +70,7 @@ func (r *report) unreadable(file string, position int64, err error) {
 	}
 	f := finding.At(finding.IOError, file)
 	f.Position = position
-	var p *fs.PathError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		err = fmt.Errorf("%s: %w", p.Op, p.Err)
 	}
 	f.Message = err.Error()

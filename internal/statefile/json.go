@@ -14,8 +14,7 @@ import (
 func decodeObject(data []byte) (object map[string]json.RawMessage, position int64, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	if err := decoder.Decode(&object); err != nil {
-		var syntax *json.SyntaxError
-		if errors.As(err, &syntax) {
+		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 			return nil, syntax.Offset, errors.New("not valid JSON") // err quotes the text
 		}
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {

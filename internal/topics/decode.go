@@ -150,8 +150,7 @@ func cutInt16(b []byte) (int16, []byte, bool) {
 }
 
 func kafkaText(err error) string {
-	var e *message.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*message.Error](err); ok {
 		return e.Kafka
 	}
 	return err.Error()

@@ -120,8 +120,7 @@ func TestScannerGoesOnBehindDamage(t *testing.T) {
 				if b != nil && b.Valid() {
 					sound[b.Position] = true
 				}
-				var damage *recordbatch.CorruptError
-				if errors.As(err, &damage) {
+				if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 					reports = append(reports, err.Error())
 					near = near || damage.Position <= what.End && damage.EndPosition >= min(what.Position, what.At)
 				} else if err != nil {

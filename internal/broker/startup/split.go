@@ -157,12 +157,10 @@ func (p *pieceBuilder) entry(offset, position, size int64) error {
 
 // indexException returns the exception for an entry that an index refuses.
 func (l *load) indexException(err error, base int64) error {
-	var refused *indexfile.AppendError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*indexfile.AppendError](err); ok {
 		return refused.Kafka(l.dir.abs(fileName(base, extIndex) + sufCleaned))
 	}
-	var size *indexfile.SizeError
-	if errors.As(err, &size) {
+	if size, ok := errors.AsType[*indexfile.SizeError](err); ok {
 		return size.Kafka()
 	}
 	return err
