@@ -327,5 +327,10 @@ func (p *Partition) IsOlderSnapshot(file string) bool {
 // it has left files.
 func (p *Partition) Cleaned() bool {
 	_, listed := p.CleanerOffset()
-	return listed || slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.ParsedName.Suffix == Swap || e.ParsedName.Suffix == Cleaned })
+	return listed || p.HasOutputOfCleaner()
+}
+
+// HasOutputOfCleaner reports whether the partition has a .cleaned or a .swap file.
+func (p *Partition) HasOutputOfCleaner() bool {
+	return slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.ParsedName.Suffix == Swap || e.ParsedName.Suffix == Cleaned })
 }

@@ -203,15 +203,25 @@ type lostLogsError struct{ error }
 
 func (lostLogsError) Outcome() outcome.Outcome { return outcome.Damage }
 
-// IndexesWithoutLog counts the indexes that are left of the segment whose .log is missing at a path.
-func (s *Store) IndexesWithoutLog(log string) int {
-	p, err := s.fs.Partition(filepath.Dir(log))
-	if err != nil {
-		return 0
+// IndexesOfMissingLogs counts the indexes that are left of the segments whose .log some findings report as missing.
+func (s *Store) IndexesOfMissingLogs(findings []finding.Finding) (indexes int64) {
+	basesIn := map[string][]int64{}
+	for i := range findings {
+		if f := &findings[i]; f.Code.IsLack() {
+			dir := filepath.Dir(f.File)
+			basesIn[dir] = append(basesIn[dir], logdir.ParseName(filepath.Base(f.File)).BaseOffset)
+		}
 	}
-	i, found := p.FindSegment(logdir.ParseName(filepath.Base(log)).BaseOffset)
-	if !found || p.Segments[i].Log != nil {
-		return 0
+	for dir, bases := range basesIn {
+		p, err := s.fs.Partition(dir)
+		if err != nil {
+			continue
+		}
+		for _, base := range bases {
+			if i, found := p.FindSegment(base); found && p.Segments[i].Log == nil {
+				indexes += int64(len(p.Segments[i].Indexes()))
+			}
+		}
 	}
-	return len(p.Segments[i].Indexes())
+	return indexes
 }

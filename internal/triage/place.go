@@ -39,7 +39,8 @@ func placeOf(s *store.Store, f *finding.Finding, p *logdir.Partition, d *logdir.
 	}
 	inArchive := s.FS().InArchive(path)
 	// A directory such as orders-0.bak is a copy, but one that is in the way of its broker's startup.
-	stopsBroker := f.Code == finding.FileName && f.Severity == finding.Error && d != nil && filepath.Dir(path) == filepath.Clean(d.Path)
+	isAtTopOfLogDir := d != nil && filepath.Dir(path) == filepath.Clean(d.Path)
+	stopsBroker := isAtTopOfLogDir && f.Code == finding.FileName && f.Severity == finding.Error
 	copied := isCopy(s, path) && !stopsBroker
 	switch {
 	case isPasted(s, path):

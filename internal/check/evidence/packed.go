@@ -117,7 +117,7 @@ func (a *stateBuilder) wasChangedWhilePacked(m *Missing) bool {
 	case before != nil && a.logDir.mayHaveCompacted(p):
 		checkpoint := p.LogDir().CleanerOffsets
 		hasFinishedPass := checkpoint != nil && checkpoint.ModTime.After(p.LogDir().PackingBegan())
-		return hasFinishedPass || slices.ContainsFunc(p.Leftovers, isDeleted) || slices.ContainsFunc(p.Leftovers, isOutputOfCleaner)
+		return hasFinishedPass || slices.ContainsFunc(p.Leftovers, isDeleted) || p.HasOutputOfCleaner()
 	}
 	return a.logDir.vanished(p, m.Last).hasExpired()
 }
@@ -290,8 +290,4 @@ func (s vanishedSegment) isOverAge() bool {
 	overdueMs := (*s.age + unrecorded).Milliseconds() - r.Ms
 	// An assumed limit is wrong if the broker would have deleted the segment long before the copy.
 	return overdueMs > 0 && (r.MsKnown || overdueMs < longestDelay.Milliseconds())
-}
-
-func isOutputOfCleaner(e logdir.Entry) bool {
-	return e.ParsedName.Suffix == logdir.Cleaned || e.ParsedName.Suffix == logdir.Swap
 }

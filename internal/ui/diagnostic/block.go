@@ -32,7 +32,7 @@ type Layout struct {
 	// IsOneFault means that all warnings and errors have one cause, so that the summary counts them once.
 	IsOneFault bool
 
-	inBlocks []*finding.Finding // all that Blocks lays out
+	byFile map[string][]*finding.Finding // all that Blocks lays out
 }
 
 // mostInFull is the number of findings up to which a block describes all of them.
@@ -50,7 +50,7 @@ type heading struct {
 // Blocks returns the lines of each block, the block with the worst finding first. The problems that a baseline has
 // come after the new ones.
 func (l Layout) Blocks(findings []*finding.Finding) [][]string {
-	l.inBlocks = findings
+	l.byFile = map[string][]*finding.Finding{}
 	var headings []heading
 	members := map[heading][]*finding.Finding{}
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), newAndWorstFirst) {
@@ -59,6 +59,7 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 			headings = append(headings, h)
 		}
 		members[h] = append(members[h], f)
+		l.byFile[f.File] = append(l.byFile[f.File], f)
 	}
 	blocks := make([][]string, len(headings))
 	for i, h := range headings {
@@ -189,7 +190,7 @@ func Resumption(f *finding.Finding) string {
 
 // place names the file of a finding and the part of it. A path is never broken, so that it can be copied.
 func (l Layout) place(label string, f *finding.Finding) []string {
-	if followsIntactLog(f, l.inBlocks) {
+	if followsIntactLog(f, l.byFile[f.File]) {
 		dir, log := text.Quote(filepath.Dir(f.File)), text.Quote(filepath.Base(f.File))
 		return l.field(label, []string{dir + ",", affectedOffsets(f) + ",", "after " + log})
 	}

@@ -39,11 +39,7 @@ func (v *rebuildView) coverageBesideList() store.Coverage {
 	if !v.listsFaultyLogs() {
 		return v.coverage
 	}
-	var indexes int64
-	for _, f := range v.faultsOfLogs() {
-		indexes += int64(v.store.IndexesWithoutLog(f.File))
-	}
-	return v.coverage.WithoutReportedOrphans(indexes)
+	return v.coverage.WithoutReportedOrphans(v.store.IndexesOfMissingLogs(v.faultsOfLogs()))
 }
 
 func (v *rebuildView) printFaultyLogs() {
@@ -60,14 +56,11 @@ func (v *rebuildView) printFaultyLogs() {
 }
 
 func theseLogs(faults []finding.Finding) string {
-	logs := map[string]bool{}
-	for i := range faults {
-		logs[faults[i].File] = true
-	}
-	if len(logs) == 1 {
+	logs := ui.CountFiles(faults)
+	if logs == 1 {
 		return "this log"
 	}
-	return "these " + text.Count(len(logs), "log")
+	return "these " + text.Count(logs, "log")
 }
 
 // listHasAllRefused reports whether a count of the segments that a dry run has refused would only repeat the list.
@@ -89,8 +82,10 @@ func (v *rebuildView) printEntriesOfLogs() {
 
 // printBesideList prints what there is to say about a segment apart from the entry of its log.
 func (v *rebuildView) printBesideList(plan *rebuild.Plan) {
-	// Further notes say what the old indexes do if the log stays as it is. A dry run only advises to repair it.
-	if onlyRepeatsDamage := plan.Spared && (len(plan.Notes) == 1 || v.totals.IsDryRun()); !onlyRepeatsDamage {
+	// The first note about a spared log repeats its entry. Further ones say what the old indexes do if the log stays as it
+	// is, but a dry run only advises to repair it.
+	needsFurtherNotes := len(plan.Notes) > 1 && !v.totals.IsDryRun()
+	if !plan.Spared || needsFurtherNotes {
 		v.printNotes(plan)
 	}
 	if plan.Err == nil && !plan.Spared { // the new indexes may end at the damage
