@@ -1,8 +1,6 @@
 # goreleaser v2, pinned in .ci/tools/goreleaser.mod.
 #   go tool -modfile=.ci/tools/goreleaser.mod goreleaser check
 #   go tool -modfile=.ci/tools/goreleaser.mod goreleaser release --snapshot --clean
-# Versions 2.14 to 2.17 give the deb an Architecture-Variant, with which apt may
-# reinstall it endlessly. Skip them when you upgrade.
 # Builds are reproducible: no cgo, trimmed paths, and every date is that of the
 # commit, never that of the build.
 version: 2
