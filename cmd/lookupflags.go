@@ -9,7 +9,45 @@ import (
 	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/ui/page"
 )
+
+// lookupFlags is the command line of lookup.
+type lookupFlags struct {
+	lookup.Options
+	target  lookup.Target
+	html    page.File
+	drawMap bool
+	isGiven func(flag string) bool
+}
+
+func (o *lookupFlags) declare(f *flagSet) {
+	specials := words(namesOf(lookup.Specials))
+	f.one(&o.target, "offset", "look up this `OFFSET`", "number", withoutNote(parseLookupOffset)).completes(specials)
+	f.one(&o.target, "timestamp", "look up the first record at or after `TIME` (epoch milliseconds or RFC 3339), or earliest, latest or max-timestamp",
+		"time", f.parseLookupTime).completes(specials)
+	f.bool(&o.drawMap, "map", "draw a map of the parts of the index and the log that the lookup reads")
+	f.bool(&o.NoIndex, "no-index", "scan from position 0, without the index")
+	f.bool(&o.Verify, "verify", "check the segment's whole index and its checksums, and compare the lookup with a scan that doesn't use the index")
+	f.page(&o.html, "draw the lookup, its index and the log")
+}
+
+func (o *lookupFlags) check(r *request) error {
+	switch {
+	case r.changed("timestamp") && r.changed("offset"):
+		return errors.New("lookup needs either --offset or --timestamp, but not both")
+	case !r.changed("timestamp") && !r.changed("offset"):
+		return errors.New("lookup needs either --offset or --timestamp")
+	case o.NoIndex && o.Verify:
+		return errors.New("--verify and --no-index can't be combined, because --verify checks the index")
+	case o.drawMap && r.format != ui.Text:
+		return fmt.Errorf("--map only works with text output, not with --format %s", r.format)
+	}
+	o.isGiven = r.changed
+	o.Configure(&r.Options)
+	return checkPage(o.html)
+}
 
 // tieredSpecials are the values of kafka-get-offsets.sh --time that only remote storage can answer.
 var tieredSpecials = []string{"latest-tiered", "-5", "earliest-pending-upload", "-6"}

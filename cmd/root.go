@@ -28,11 +28,11 @@ func (g *globalOptions) declare(f *flagSet) {
 	o := &g.printing
 	o.Format, o.Color, o.Progress, g.workers = ui.Text, ui.Auto, ui.Auto, int64(min(runtime.GOMAXPROCS(0), maxWorkers))
 	const pflagType = "choice"
-	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json; some commands have more, and json is one object per line", pflagType,
+	f.one(&o.Format, "format,f", "output `FORMAT`: text, table or json; some commands have more, and json is one object per line", pflagType,
 		withoutNote(parseFormat)).
 		shows(string(o.Format)).completes(g.completeFormat)
-	choice(f, &o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
-	choice(f, &o.Progress, "progress", "show a progress bar on stderr `WHEN`: auto, always or never", ui.Auto, ui.Always, ui.Never)
+	f.choice(&o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
+	f.choice(&o.Progress, "progress", "show a progress bar on stderr `WHEN`: auto, always or never", ui.Auto, ui.Always, ui.Never)
 	// The default is shown as "all cores", because help and man pages must not depend on the machine that prints them.
 	f.number(&g.workers, "workers", "use `N` cores").between(1, maxWorkers).shows("all cores")
 	f.bool(&o.Quiet, "quiet,q", "print no notes and no progress, only data and errors")
