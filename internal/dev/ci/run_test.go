@@ -40,7 +40,7 @@ done
 // standInsForPrograms are all programs with which .ci/run and the workflow could change the machine.
 var standInsForPrograms = map[string]string{
 	"id":    `echo "${USER_ID:-1000}"`,
-	"sudo":  `USER_ID=0 exec "$@"`,
+	"sudo":  `USER_ID=0 JAVA_HOME=${JAVA_HOME_OF_ROOT:-$JAVA_HOME} exec "$@"`,
 	"flock": `shift; exec "$@"`,
 	"apt-get": `[ "$1" = install ] || exit 0
 		shift
@@ -62,6 +62,9 @@ func newRunner(t *testing.T) runner {
 	for name, body := range standInsForPrograms {
 		r.writeProgram("bin/"+name, "#!/bin/sh\n"+body+"\n")
 	}
+	for _, release := range []string{"1.8.0_452", "17.0.15", "25.0.1", "26"} {
+		r.writeProgram("jdk-"+release+"/bin/javac", "#!/bin/sh\necho javac "+release+"\n")
+	}
 	r.mustRun("mkdir installed")
 	return r
 }
@@ -77,7 +80,7 @@ func (r runner) writeProgram(name, text string) {
 // run runs a line as an ordinary user, and returns the stages that it has reached.
 func (r runner) run(line string) (stages []string, out string, err error) {
 	r.Helper()
-	out, err = manual.RunStep(r.T, r.dir, `unset CI FAILING USER_ID; export PATH="$PWD/bin:$PATH"; `+line)
+	out, err = manual.RunStep(r.T, r.dir, `unset CI FAILING USER_ID; export PATH="$PWD/bin:$PATH" JAVA_HOME=jdk-25.0.1; `+line)
 	for _, match := range regexp.MustCompile(`(?m)^ran (\w+)$`).FindAllStringSubmatch(out, -1) {
 		stages = append(stages, match[1])
 	}
@@ -116,7 +119,7 @@ func checksOfTheWorkflow(t *testing.T) (jobs []string) {
 	return jobs
 }
 
-// Each job starts on a machine without packages, and together they do what a complete run does.
+// Each job starts on a machine without packages, whose sudo chooses an old JDK, and together they do what a complete run does.
 func TestGitHubJobsInstallWhatTheirStagesNeed(t *testing.T) {
 	r := newRunner(t)
 	complete := r.mustRun("sudo env CI=true .ci/run")
@@ -126,7 +129,7 @@ func TestGitHubJobsInstallWhatTheirStagesNeed(t *testing.T) {
 		if !strings.Contains(job, " CI=true ") {
 			t.Errorf("this job would skip tests for lack of a program:\n%s", job)
 		}
-		onGitHub = append(onGitHub, r.mustRun("rm -f installed/*\n"+job)...)
+		onGitHub = append(onGitHub, r.mustRun("rm -f installed/*; export JAVA_HOME_OF_ROOT=jdk-17.0.15\n"+job)...)
 	}
 	slices.Sort(complete)
 	slices.Sort(onGitHub)
@@ -149,6 +152,10 @@ func TestWhatMakesCIFail(t *testing.T) {
 		{line: ".ci/run kafka", says: "kcat"},
 		{line: ".ci/run --install kafka", says: "kcat"},
 		{line: "sudo env CI=true .ci/run kafka", passes: true, reaches: "kafka"},
+		{line: "JAVA_HOME=jdk-17.0.15 sudo .ci/run", says: "is from JDK 17"},
+		{line: "JAVA_HOME=jdk-1.8.0_452 sudo .ci/run vet kafka", says: "is from JDK 8"},
+		{line: "JAVA_HOME=jdk-17.0.15 .ci/run vet", passes: true, reaches: "vet"},
+		{line: "JAVA_HOME=jdk-26 sudo .ci/run kafka", passes: true, reaches: "kafka"},
 		{line: "FAILING=vet .ci/run vet lint", reaches: "vet"},
 		{line: ".ci/run vet tset", says: "no stage tset"},
 		{line: "FAILING=vet sudo .ci/run", reaches: "format tidy vet generated harness", says: "vet FAILED"},
