@@ -46,8 +46,8 @@ func TempName(name string, random uint32) string {
 // CutTemp returns the final name of a file with a name from TempName.
 func CutTemp(name string) (original string, ok bool) {
 	front, ok := strings.CutSuffix(name, "."+string(Rebuilding))
-	if i := strings.LastIndex(front, rebuildingMark); ok && i > 0 {
-		return front[:i], true
+	if original, _, found := strings.CutLast(front, rebuildingMark); ok && found && original != "" {
+		return original, true
 	}
 	return name, false
 }
@@ -148,12 +148,12 @@ func cutSuffixes(name string, n *Name) (stem, backup string) {
 		}
 	}
 	for {
-		if i := strings.LastIndex(name, backupMark); i > 0 && isTimestamp(name[i+len(backupMark):]) {
+		if front, stamp, found := strings.CutLast(name, backupMark); found && front != "" && isTimestamp(stamp) {
 			note(Backup)
 			if backup == "" {
-				backup = name[i+len(backupMark):]
+				backup = stamp
 			}
-			name = name[:i]
+			name = front
 			continue
 		}
 		if front, ok := CutTemp(name); ok {
@@ -161,14 +161,14 @@ func cutSuffixes(name string, n *Name) (stem, backup string) {
 			name = front
 			continue
 		}
-		i := strings.LastIndexByte(name, '.')
-		if i <= 0 {
+		front, suffix, found := strings.CutLast(name, ".")
+		if !found || front == "" {
 			return name, backup
 		}
-		switch s := Suffix(name[i+1:]); s {
+		switch s := Suffix(suffix); s {
 		case Deleted, Cleaned, Swap, Part, Temporary:
 			note(s)
-			name = name[:i]
+			name = front
 		default:
 			return name, backup
 		}

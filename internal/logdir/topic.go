@@ -81,25 +81,18 @@ func ParsePartitionDir(name string) (p PartitionDir, ok bool) {
 			continue
 		}
 		p.Marker = marker
-		dot := strings.LastIndexByte(rest, '.')
-		if dot < 0 {
-			return PartitionDir{}, false
-		}
-		front, p.UniqueID = rest[:dot], rest[dot+1:]
+		front, p.UniqueID, _ = strings.CutLast(rest, ".")
 		// Kafka's patterns for these names, such as LocalLog.DELETE_DIR_PATTERN, require \S+ for each part.
 		if p.UniqueID == "" || strings.ContainsAny(name, " \t\n\v\f\r") {
 			return PartitionDir{}, false
 		}
 	}
-	dash := strings.LastIndexByte(front, '-')
-	if dash <= 0 {
+	topic, number, _ := strings.CutLast(front, "-")
+	partition, err := strconv.ParseInt(number, 10, 32)
+	if topic == "" || err != nil {
 		return PartitionDir{}, false
 	}
-	partition, err := strconv.ParseInt(front[dash+1:], 10, 32)
-	if err != nil {
-		return PartitionDir{}, false
-	}
-	p.Topic, p.Partition = front[:dash], int32(partition)
+	p.Topic, p.Partition = topic, int32(partition)
 	p.Canonical = front == p.String() && (p.Marker == NoMarker || isUniqueID(p.UniqueID))
 	return p, true
 }
