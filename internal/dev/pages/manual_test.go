@@ -86,7 +86,7 @@ func TestWalkThroughs(t *testing.T) {
 	}
 }
 
-// The "go run ." of the README prints a table of records in a fresh clone. The test binary stands in for "go run .".
+// The README begins with one command each to install, try and test kafsck. The second prints a table of records in a fresh clone.
 func TestReadmesFirstCommand(t *testing.T) {
 	blocks := manual.Blocks(t, "README.md")
 	for _, b := range blocks[1:] {
@@ -94,17 +94,12 @@ func TestReadmesFirstCommand(t *testing.T) {
 			t.Errorf("TestWalkThroughs only runs console blocks, and would skip:\n%s", b.Text)
 		}
 	}
-	// A setting that differs between go run and go install would compile everything twice.
-	rest, ok := strings.CutPrefix(blocks[0].Text, "export CGO_ENABLED=0 ")
-	if !ok || strings.Contains(rest, "=") {
-		t.Errorf("the commands don't share their settings:\n%s", blocks[0].Text)
+	commands := commandsOf(blocks[0])
+	if len(commands) != 3 || !strings.HasPrefix(commands[0], "CGO_ENABLED=0 go install . ") || !strings.HasPrefix(commands[2], "go test ./... ") {
+		t.Fatalf("these don't install a static binary, try it and test it:\n%s", blocks[0].Text)
 	}
-	first := strings.Split(blocks[0].Text, "\n")[1]
-	arguments, ok := strings.CutPrefix(first, "go run . ")
-	if !ok {
-		t.Fatalf("%q needs more than a clone", first)
-	}
-	shell := exec.CommandContext(t.Context(), "sh", "-c", "kafsck "+arguments)
+	first := commands[1]
+	shell := exec.CommandContext(t.Context(), "sh", "-c", first)
 	shell.Dir = clone(t)
 	out, err := shell.CombinedOutput()
 	if err != nil || !regexp.MustCompile(`(?m)^ *299 .* order-1599 `).Match(out) {
