@@ -18,8 +18,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// These are the laws about the answer: status, recovery and the plan of repair have the same exit code, and for a stopped
-// broker that is 0 exactly if status says yes.
+// These are the laws about the answer. For a stopped broker, status, recovery and the plan of repair have the same exit code,
+// which is 0 exactly if status says yes. Otherwise, status only exits with 0 if the question isn't applicable.
 
 // answerOf returns the answer of status, and its exit code.
 func answerOf(t *testing.T, args ...string) (start string, exit int) {
@@ -110,7 +110,12 @@ func TestStatusRecoveryAndRepairGiveOneAnswer(t *testing.T) {
 			case state == "running":
 				locktest.Hold(t, logDir)
 			}
-			checkOneAnswer(t, path, place != "copy" && state != "running")
+			if place != "copy" && state != "running" {
+				_, exit := answerOf(t, path)
+				requireAnswer(t, exit, path)
+			} else {
+				checkAnswerWithoutStartup(t, path, place)
+			}
 		})
 	}
 }
@@ -124,25 +129,43 @@ func packBesideBroker(t *testing.T, logDir string) string {
 	return writeArchive(t, "data.tar", append(first, tarOf(t, logDir, watermarks)...))
 }
 
-func checkOneAnswer(t *testing.T, path string, isStopped bool) {
-	if isStopped {
-		_, exit := answerOf(t, path)
-		requireAnswer(t, exit, path)
-		return
-	}
+func checkAnswerWithoutStartup(t *testing.T, path, place string) {
 	exits := map[string]int{}
+	isLocked := place == "log dir"
+	isNotApplicable := false
 	warnsOfNextStartup := false // recovery also asks what would follow if a running broker crashed now
 	for _, command := range []string{"sanity-check", "status", "recovery", "repair"} {
 		var out bytes.Buffer
 		exits[command] = cmd.Run(besideIdleBroker(t, path), []string{command, path}, cmd.Streams{Out: &out, Err: &out})
 		t.Logf("%s: %s", command, &out)
 		warnsOfNextStartup = warnsOfNextStartup || strings.Contains(out.String(), "its next startup wouldn't be safe")
+		isNotApplicable = isNotApplicable || strings.Contains(out.String(), "start?  not applicable")
 	}
-	if exits["repair"] != exits["status"] || exits["recovery"] != exits["status"] && !warnsOfNextStartup {
+	wantOfStatus := exits["repair"]
+	if isLocked {
+		wantOfStatus = max(wantOfStatus, 1)
+	}
+	refusesStartup := warnsOfNextStartup || place == "copy" && exits["recovery"] == 3 // a missing index is enough for that
+	if exits["status"] != wantOfStatus || exits["recovery"] != exits["repair"] && !refusesStartup {
 		t.Errorf("the exit codes differ: %v", exits)
 	}
-	if exits["status"] == 0 && exits["sanity-check"] != 0 {
-		t.Errorf("there is nothing to start, but status passes what sanity-check doesn't: %v", exits)
+	if exits["repair"] == 0 && exits["sanity-check"] != 0 {
+		t.Errorf("there is nothing to start, but repair passes what sanity-check doesn't: %v", exits)
+	}
+	if exits["status"] == 0 && !isNotApplicable || isLocked && isNotApplicable {
+		t.Errorf("the answer is not applicable: %t, but the exit codes are %v", isNotApplicable, exits)
+	}
+}
+
+func TestAScriptStartsNoSecondBroker(t *testing.T) {
+	logDir := stoppedExample(t)
+	must(t, os.Remove(filepath.Join(logDir, ".kafka_cleanshutdown")))
+	locktest.Hold(t, logDir)
+	if exit, said := exitAndOutput(t, "status", logDir); exit != 1 || !strings.Contains(said, "use kafsck sanity-check") {
+		t.Errorf("exit code %d:\n%s", exit, said)
+	}
+	if exit, said := exitAndOutput(t, "sanity-check", logDir); exit != 0 {
+		t.Errorf("the check for monitoring exits with %d:\n%s", exit, said)
 	}
 }
 

@@ -213,7 +213,8 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 				if command == "sanity-check" {
 					requireOnlyError(t, got, c.want, c.also)
 				}
-				if want := max(outcome.Damage.If(c.want != ""), outcome.Incomplete.If(c.doubts)); got.exit != want.ExitCode() {
+				refusesSecondStart := command != "sanity-check" && !strings.Contains(got.notes, "the broker has stopped")
+				if want := max(outcome.Damage.If(c.want != ""), outcome.Incomplete.If(c.doubts || refusesSecondStart)); got.exit != want.ExitCode() {
 					t.Errorf("exit code %d, want the error %q: %s", got.exit, c.want, got.notes)
 				}
 				if e.Slept != c.slept || strings.Count(got.notes, "waiting up to 15") != min(1, int(c.slept)) {
@@ -356,7 +357,7 @@ func TestTheEndOfAMoveBetweenLogDirsIsNoDuplicate(t *testing.T) {
 			if isMove {
 				e.at(1, func() { e.rename("orders-1", "orders-1.6d49ddf612364f4f83b8b57166637647-delete") })
 			}
-			if got := verdictWithin(e.Context(t.Context(), t), t, command, e.logDir, second); got.exit == 0 != isMove {
+			if got := verdictWithin(e.Context(t.Context(), t), t, command, e.logDir, second); (got.exit == 3) == isMove {
 				t.Errorf("%s exits with %d, and the move is %v: %s", command, got.exit, isMove, got.notes)
 			}
 		}

@@ -200,7 +200,7 @@ func TestADeletedLockChangesNoAnswer(t *testing.T) {
 			exit           int
 			want, unwanted string
 		}{
-			{[]string{"status", "-f", "json"}, 0, `"live":true`, `"start":"yes"`},
+			{[]string{"status", "-f", "json"}, 1, `"live":true`, `"start":"yes"`},
 			{[]string{"sanity-check"}, 0, "healthy: 0 errors", "unclean"},
 			{[]string{"rebuild-index", "--in-place", "--all"}, 1, "a broker holds", ".bak"},
 		} {
@@ -397,23 +397,23 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 			e.write(newest, "")
 			e.Limit = 1
 		}, 1, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain maybe", "once the broker responds"}},
-		{"a full copy of a closed log", func(e *runningExample) { replace(e, closed) }, 0, 0, []string{healthy}},
+		{"a full copy of a closed log", func(e *runningExample) { replace(e, closed) }, 1, 0, []string{healthy}},
 		{"a log that was put back from a hard link", func(e *runningExample) {
 			must(e.t, os.Link(filepath.Join(e.logDir, newest), filepath.Join(e.logDir, "link")))
 			e.remove(newest)
 			e.rename("link", newest)
-		}, 0, 0, []string{healthy}},
+		}, 1, 0, []string{healthy}},
 		{"a segment that the broker has created again", func(e *runningExample) {
 			e.rename(newest, newest+".deleted")
 			e.write(newest, e.read(newest+".deleted"))
 			e.remove(newest + ".deleted")
-		}, 0, 0, []string{healthy}},
+		}, 1, 0, []string{healthy}},
 		{"a partition that the broker has created again", func(e *runningExample) {
 			const old = "orders-1.6d49ddf612364f4f83b8b57166637647-delete"
 			e.rename("orders-1", old)
 			must(e.t, fixture.CopyTree(filepath.Join(e.logDir, "orders-1"), filepath.Join(e.logDir, old)))
 			e.remove(old)
-		}, 0, 0, []string{healthy}},
+		}, 1, 0, []string{healthy}},
 		{"an emptied closed log", func(e *runningExample) { e.write(closed, "") }, 3, 0, []string{stop}},
 		{"a moved log", func(e *runningExample) { e.rename(closed, "../"+filepath.Base(closed)) }, 3, 0, []string{"move the files back"}},
 		{"a renamed log", func(e *runningExample) { e.rename(closed, closed+".bak") }, 3, 0, []string{"move the files back"}},

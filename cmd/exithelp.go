@@ -17,16 +17,13 @@ const (
 	nothingWrong = "done, and nothing is wrong or unknown"
 	undamaged    = "done, and what was read has no damage"
 	foundDamage  = "done, but what was read has damage"
+
+	lacksEvidence = "failed, needs more information, or records may be missing"
+	needsAction   = "something must be repaired or decided"
 )
 
-// ofAnswer is for the commands that say whether a broker may start.
-var ofAnswer = exitMeanings{
-	fine:   "the broker may start; a copy or a running broker has no damage",
-	failed: "failed, needs more information, or records may be missing", damage: "something must be repaired or decided",
-}
-
 var exitsOf = map[string]exitMeanings{
-	"kafsck":  {fine: nothingWrong, damage: "something must be repaired or decided", notFound: "what you asked for doesn't exist"},
+	"kafsck":  {fine: nothingWrong, damage: needsAction, notFound: "what you asked for doesn't exist"},
 	"cluster": {fine: undamaged, damage: foundDamage, notFound: "the metadata log doesn't go back that far"},
 	"compare": {fine: "the replicas don't contradict each other", damage: "the replicas differ, or are damaged"},
 	"dump":    {fine: undamaged, damage: foundDamage, notFound: "--offset has found no record"},
@@ -41,9 +38,9 @@ var exitsOf = map[string]exitMeanings{
 		fine: "done, and no error is left", failed: "failed, could not check everything, or records may be missing",
 		damage: "an error is left in a log, or in an index that wasn't rebuilt",
 	},
-	"recovery": ofAnswer,
+	"recovery": {fine: "startup would be safe", failed: lacksEvidence, damage: needsAction},
 	"repair": {
-		fine: "the broker may start; with --apply, nothing is left to do", failed: ofAnswer.failed,
+		fine: "the broker may start; with --apply, nothing is left to do", failed: lacksEvidence,
 		damage: "something is left to repair or decide, or records are lost",
 	},
 	"report": {
@@ -59,7 +56,10 @@ var exitsOf = map[string]exitMeanings{
 		fine: "no verified segment is damaged, or --digest has written its file", failed: "failed, or records may be missing",
 		damage: "a log or an index is damaged, or records are lost",
 	},
-	"status":       ofAnswer,
+	"status": {
+		fine: `the answer is "yes" or "not applicable"`, failed: "failed, needs more information, or the broker is running",
+		damage: needsAction,
+	},
 	"transactions": {fine: undamaged, damage: "a log, a .txnindex or a producer snapshot is wrong"},
 	"usage":        {notFound: "--free would free less than you asked for"},
 }

@@ -266,6 +266,10 @@ func runBeside(b *changingBroker, args []string, changeAt int) (r momentResult) 
 			r.findings = append(r.findings, e.Code)
 		}
 	}
+	// That status refuses a second startup says nothing about the files.
+	if r.exit == outcome.Incomplete.ExitCode() && strings.Contains(r.data, "no: a broker is running already") && !r.saysWhyItFailed() {
+		r.exit = outcome.Fine.ExitCode()
+	}
 	return r
 }
 

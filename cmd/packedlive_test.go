@@ -40,6 +40,9 @@ func TestArchiveOfABusyBrokerRaisesNoAlarm(t *testing.T) {
 		if exit != 0 || !strings.Contains(said, packedLiveNote) {
 			t.Errorf("%s: exit %d\n%s", command, exit, said)
 		}
+		if strings.HasPrefix(command, "status") && !strings.Contains(said, "start?  not applicable") {
+			t.Errorf("%s gives another answer:\n%s", command, said)
+		}
 		for _, wrong := range []string{"start?  yes", "records-missing", "unclean shutdown", "locked out", "may skip", "stop the broker"} {
 			if strings.Contains(said, wrong) {
 				t.Errorf("%s says %q:\n%s", command, wrong, said)
@@ -169,8 +172,8 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		if said, exit := runOnArchive(t, "sanity-check", archive); exit != c.exit || !strings.Contains(said, c.want) {
 			t.Errorf("%s: exit %d, want %d and %q:\n%s", c.name, exit, c.exit, c.want, said)
 		}
-		if said, exit := runOnArchive(t, "status", archive); exit != c.exit || strings.Contains(said, "start?  yes") {
-			t.Errorf("%s: status exits with %d, want %d and no yes:\n%s", c.name, exit, c.exit, said)
+		if said, exit := runOnArchive(t, "status", archive); exit != c.exit || !strings.Contains(said, "start?  not applicable") {
+			t.Errorf("%s: status exits with %d, want %d and no answer:\n%s", c.name, exit, c.exit, said)
 		}
 	}
 }

@@ -99,8 +99,8 @@ func checkBesideRunning(t *testing.T, logDir string) {
 			t.Errorf("the running broker hides %+v, and shows %v", fault, running.faults)
 		}
 	}
-	if got := verdictWithin(besideIdleBroker(t, logDir), t, "status", logDir); mustFail && got.exit == 0 {
-		t.Errorf("status exits with 0 beside the running broker, despite %v", stopped.faults)
+	if got := verdictWithin(besideIdleBroker(t, logDir), t, "status", logDir); got.exit == 0 || mustFail && got.exit != 3 {
+		t.Errorf("status exits with %d beside the running broker, and the faults are %v", got.exit, stopped.faults)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestStatusBesideABusyCluster(t *testing.T) {
 	for call := range *statusCalls {
 		depth, paths := []string{"--quick", "--full"}[call%2], [][]string{roots, roots[:1], roots[1:]}[call%3]
 		stdout, stderr, code := run(t, slices.Concat([]string{"status", "-f", "json", depth}, paths)...)
-		if code != 0 || !bytes.Contains(stdout, []byte("a broker is running already")) || bytes.Contains(stdout, []byte(`"type":"problem"`)) || bytes.Contains(stdout, []byte(`"command":"`)) {
+		if code != 1 || !bytes.Contains(stdout, []byte("a broker is running already")) || bytes.Contains(stdout, []byte(`"type":"problem"`)) || bytes.Contains(stdout, []byte(`"command":"`)) {
 			t.Errorf("call %d, %s: exit %d\n%s%s", call, depth, code, stdout, stderr)
 		}
 	}

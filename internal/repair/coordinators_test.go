@@ -16,6 +16,9 @@ func (o outline) fixesUnloadable(want string) outline {
 	if u := o.Unloadable(); u != nil {
 		step = u.Remedy
 	}
+	if want == byHand { // that needs a running broker
+		return o.runs(step, want).objects()
+	}
 	return o.runs(step, want).objects(finding.NeedsLoadableFiles)
 }
 

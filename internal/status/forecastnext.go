@@ -24,6 +24,10 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 		return f.Next
 	case f.brokersRun():
 		return f.besideRunningBroker(paths)
+	case f.unloadableRisk != nil:
+		step := f.unloadableRisk.Remedy
+		step.Why = "startup would succeed, but " + f.unloadableRisk.Message()
+		return step
 	}
 	return f.withFasterStart(f.forSafeStart(paths))
 }

@@ -103,8 +103,14 @@ func aboutDeleted(partitions string) string {
 
 // packedWhileRunning reports whether a log dir is in an archive that was made while its broker ran.
 func (s *Report) packedWhileRunning() bool {
-	return slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return d.Place == situation.PackedRunning })
+	return slices.ContainsFunc(s.Dirs, isPackedWhileRunning)
 }
+
+func (s *Report) allPackedWhileRunning() bool {
+	return len(s.Dirs) > 0 && !slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return !isPackedWhileRunning(d) })
+}
+
+func isPackedWhileRunning(d *facts.LogDir) bool { return d.Place == situation.PackedRunning }
 
 // runningReason says which kind of node is running on the log dirs.
 func (s *Report) runningReason() string {

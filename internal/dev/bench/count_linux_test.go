@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -64,13 +65,13 @@ func counter(t *testing.T, in input) (count func(line string) counts, root strin
 	}
 	opens := watchOpens(t, root)
 	return func(line string) counts {
-		var stderr bytes.Buffer
+		var stdout, stderr bytes.Buffer
 		args := arguments(line, root, filepath.Join(t.TempDir(), "out"))
 		opens()
 		before := mustCount(t)
-		code := cmd.Run(t.Context(), args, cmd.Streams{Out: io.Discard, Err: &stderr})
+		code := cmd.Run(t.Context(), args, cmd.Streams{Out: &stdout, Err: &stderr})
 		after := mustCount(t)
-		if !answered(in, line, code) {
+		if !answered(in, line, code) && !exits.HasAnswered(code, stdout.Bytes()) {
 			t.Errorf("%s: %s: exit %d\n%.300s", in, line, code, &stderr)
 		}
 		return counts{bytes: after.bytes - before.bytes, reads: after.reads - before.reads, opens: opens()}

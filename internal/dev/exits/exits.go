@@ -8,12 +8,12 @@ import (
 )
 
 var (
-	lacksEvidence = regexp.MustCompile(`"start":"later"|start\? +not yet|"doubts":\d|"reason":"don't start the broker yet`)
+	lacksEvidence = regexp.MustCompile(`"start":"later"|start\? +not yet|is running already|"doubts":\d|"reason":"don't start the broker yet`)
 	couldNotRead  = regexp.MustCompile(`not everything could be read|"unchecked":[1-9]`)
 )
 
 // HasAnswered reports whether a command has done its work, whatever it has found. The exit code 1 only counts if the output
-// shows that kafsck lacks evidence.
+// shows that kafsck lacks evidence, or that status has found the broker running.
 func HasAnswered(code int, stdout []byte) bool {
 	if code == outcome.Incomplete.ExitCode() {
 		return lacksEvidence.Match(stdout) && !couldNotRead.Match(stdout)

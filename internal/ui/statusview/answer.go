@@ -7,7 +7,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -23,10 +22,12 @@ func (v statusView) start() []string {
 	switch {
 	case v.Start == facts.Yes:
 		return v.yes()
-	case v.OutsideLogDir && v.Count == 0 && (v.Outcome == outcome.Fine || v.OnlyWarningsFail):
+	case v.NotApplicable() && v.PackedWhileRunning:
+		return v.answer(paint.Bold, "not applicable: an archive of a running broker lacks the newest records")
+	case v.NotApplicable():
 		return v.answer(paint.Bold, "not applicable: these files aren't in a broker's log dir")
 	case v.OnlyRunning: // the only reason is that the broker is already running, which is no cause for alarm
-		return v.answer(paint.Bold, "no: "+reason)
+		return v.answer(paint.Bold, "no: "+reason, "To monitor a running broker, use kafsck sanity-check")
 	case v.Start == facts.No:
 		return v.answer(paint.Red, "no: "+reason, v.PlainRestart)
 	default:
