@@ -61,6 +61,9 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]fault) {
 	for i := range chunk.Items {
 		item := &chunk.Items[i]
 		step := d.walk.StepInChunk(chunk, i)
+		if d.run.isTornBeforeZeros(d.log, item.Err) {
+			item.Batch = recordbatch.Batch{}
+		}
 		if step.Damaged && item.IsBatch() && !item.Batch.Valid() {
 			d.invalidShown = true
 		}
@@ -77,6 +80,12 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]fault) {
 		faults[i] = fault{finding: step.Finding, isUnchecked: !step.InPlace()}
 	}
 	return faults
+}
+
+// isTornBeforeZeros reports whether a batch only seems to have its full length, so that it must be left out like any torn batch.
+// damage may be nil.
+func (r *run) isTornBeforeZeros(log *logdir.Entry, damage *recordbatch.CorruptError) bool {
+	return damage != nil && r.store.IsTornBeforeZeros(log.Partition(), log, new(finding.FromCorrupt(damage)))
 }
 
 // reported remembers the position of the first damage that the dump has reported. An incomplete last

@@ -143,7 +143,7 @@ func (s *tailSearch) selected(w window) iter.Seq2[place, error] {
 			}
 			// The walk may read ahead, so it only takes steps if their results matter.
 			filter.batchIsUnchecked = s.leavesOutUnchecked() && !walk.Step(b, damage, nil).InPlace()
-			if b == nil || b.IsControl() || !b.HasContent() || !filter.selectsBatch(b) {
+			if b == nil || b.IsControl() || !b.HasContent() || !filter.selectsBatch(b) || s.isTornBeforeZeros(w.entry, damage) {
 				continue
 			}
 			for filter.decoder.Reset(b); filter.decoder.Next(); {

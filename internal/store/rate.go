@@ -16,8 +16,14 @@ import (
 // if the caller's view confirms the finding, which saves reading the damage again beside a running broker.
 func (s *Store) Rate(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) {
 	if log != nil {
-		if log.Path == f.File && log.ParsedName.Kind == logdir.KindLog && f.Code.IsTail() {
-			s.rateEnd(p, log, f)
+		if log.Path == f.File && log.ParsedName.Kind == logdir.KindLog {
+			if s.IsTornBeforeZeros(p, log, f) {
+				f.Code = finding.LogTornTail
+				f.Message = "only the beginning of the batch was written, and preallocated zeros follow"
+			}
+			if f.Code.IsTail() {
+				s.rateEnd(p, log, f)
+			}
 		}
 		if why := p.UnfinishedWrite(f); why != "" {
 			excuse(f, why)

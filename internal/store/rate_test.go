@@ -123,6 +123,7 @@ func TestOnlyTheSizeOfALogShowsUnusedSpace(t *testing.T) {
 		"the size of a segment":           {endedLog{size: 9001}, 9001, PreallocatedZeros},
 		"a byte less":                     {endedLog{size: 9000}, 9001, UnwrittenZeros},
 		"round, but not segment.bytes":    {endedLog{size: 1 << 20}, 2 << 20, UnwrittenZeros},
+		"segment.bytes was changed":       {endedLog{size: 2 << 20, config: "log.preallocate=true"}, 1 << 20, PreallocatedZeros},
 		"trimmed by a restart":            {endedLog{size: 9000, config: "log.preallocate=true"}, 1 << 20, UnwrittenZeros},
 		"nearly full, if it preallocates": {endedLog{after: 100, config: "log.preallocate=true"}, 0, UnclearZeros},
 		"the broker's odd segment size":   {endedLog{size: 9001, config: "log.segment.bytes=9001"}, 0, PreallocatedZeros},

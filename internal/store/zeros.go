@@ -6,8 +6,10 @@ import (
 	"math"
 	"sync"
 
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -36,8 +38,9 @@ const pageSize = 4096
 func (s *Store) ZerosAtEnd(p *logdir.Partition, log *logdir.Entry, position int64) Zeros {
 	config := s.Config(p)
 	segmentBytes := config.SegmentBytes
-	// Appends hardly ever fill a segment exactly.
-	hasFullSize := log.Size == segmentBytes.Value || !segmentBytes.Known && isRound(log.Size)
+	// Appends hardly ever fill a segment exactly. A preallocated log keeps its size when segment.bytes is changed.
+	mayHaveOtherSize := !segmentBytes.Known || config.Preallocate.Value
+	hasFullSize := log.Size == segmentBytes.Value || mayHaveOtherSize && isRound(log.Size)
 	isTurnedOff := config.Preallocate.Known && !config.Preallocate.Value
 	switch {
 	case p.SegmentOfNamed(log).IsIndexedFrom(position): // a broker writes a batch before its index entry
@@ -94,4 +97,18 @@ func (s *Store) mayHideBatches(p *logdir.Partition, log *logdir.Entry, f *findin
 	}
 	isServed := log.ParsedName.Suffix == logdir.NoSuffix && !f.Detail.BeforeLogStart
 	return isServed && f.EndPosition-f.Position >= smallestBatch && s.ZerosAtEnd(p, log, f.Position) != PreallocatedZeros
+}
+
+// IsTornBeforeZeros reports whether a finding is about the beginning of a batch, after which a log that its broker had open
+// has only unused space. A scan may return all of that batch, but no broker has ever served it.
+func (s *Store) IsTornBeforeZeros(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) bool {
+	mayBeTorn := f.Code == finding.BatchCRCMismatch || f.Code == finding.BatchBadSize || f.Code == finding.LogGarbage
+	isLogInUse := log.ParsedName.Kind == logdir.KindLog && log.ParsedName.Suffix == logdir.NoSuffix
+	if !mayBeTorn || f.SpoilsContent() || !isLogInUse || !p.IsInNewestSegment(log.Path) {
+		return false
+	}
+	if known := situation.OfFile(log, p); known.Closed() || known.InCopy() {
+		return false
+	}
+	return crash.IsUnfinished(p, log, f.Position) && s.ZerosAtEnd(p, log, f.Position) == PreallocatedZeros
 }

@@ -1,4 +1,4 @@
-package crash
+package crash_test
 
 import (
 	"os"
@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -72,7 +74,7 @@ func TestWhatCountsAsALostEnd(t *testing.T) {
 	} {
 		x := newTrial(t, row.code)
 		row.change(x)
-		if got := IsLostEnd(x.partition(), &x.Finding); got != row.want {
+		if got := crash.IsLostEnd(x.partition(), &x.Finding); got != row.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
@@ -87,7 +89,7 @@ func TestOnlyUnflushedSegmentsAreRecovered(t *testing.T) {
 		x.path(0, logdir.KindTxnIndex):         false,
 		x.path(2, logdir.KindProducerSnapshot): false,
 	} {
-		if got := Recovers(x.partition(), file); got != want {
+		if got := crash.Recovers(x.partition(), file); got != want {
 			t.Errorf("%s: got %v", file, got)
 		}
 	}
@@ -102,11 +104,11 @@ func TestZerosMayBeginAtAnyByteOfABatch(t *testing.T) {
 		if code == finding.BatchBadSize {
 			x.EndPosition += 200
 		}
-		return IsLostEnd(x.partition(), &x.Finding)
+		return crash.IsLostEnd(x.partition(), &x.Finding)
 	}
 	for _, intact := range []int{8, 11, 12, 17, 61, len(batch) - 16, len(batch) - 5, len(batch) - 3} {
 		code := finding.BatchCRCMismatch
-		if intact < endOfLengthField {
+		if intact < recordbatch.LogOverhead {
 			code = finding.BatchBadSize
 		}
 		if !isLostEnd(code, append(slices.Clone(batch[:intact]), make([]byte, len(batch)-intact)...)) {

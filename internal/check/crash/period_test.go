@@ -1,4 +1,4 @@
-package crash
+package crash_test
 
 import (
 	"math/rand/v2"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -39,7 +40,7 @@ func TestOnlyTheTimesOfLostRecordsMakeALossLong(t *testing.T) {
 		if isLong {
 			long++
 		}
-		if IsLostEnd(x.partition(), &x.Finding) == isLong {
+		if crash.IsLostEnd(x.partition(), &x.Finding) == isLong {
 			t.Fatalf("offsets %d to %d with the entries %v: want a long loss: %t", x.Offset, x.LastOffset, entries, isLong)
 		}
 	}

@@ -44,7 +44,7 @@ func isPartlyUnwritten(log *logdir.Entry, f *finding.Finding) bool {
 	// A few zeros may be the batch's own, so they must fill its last sector, or go on after it.
 	lastSector := (end - 1) / sectorSize * sectorSize
 	mayBeUnwritten := hasZeros(lastSector, end) || hasZeros(end-1, end+unusualZeros)
-	return mayBeUnwritten && !isCorrectable(file, f)
+	return mayBeUnwritten && !isCorrectable(file, f.Position, end)
 }
 
 func onlyZeros(file io.ReaderAt, from, to int64) bool {
@@ -54,13 +54,13 @@ func onlyZeros(file io.ReaderAt, from, to int64) bool {
 }
 
 // isCorrectable reports whether the checksum of a damaged batch shows which of its bits were flipped.
-func isCorrectable(file io.ReaderAt, f *finding.Finding) bool {
-	size := f.EndPosition - f.Position
+func isCorrectable(file io.ReaderAt, position, end int64) bool {
+	size := end - position
 	if size < recordbatch.HeaderSize || size > largestToCorrect {
 		return false
 	}
 	data := make([]byte, size)
-	n, _ := file.ReadAt(data, f.Position)
+	n, _ := file.ReadAt(data, position)
 	const anyOffset = 0
 	return slices.ContainsFunc(heal.Damaged(data[:n], anyOffset), func(b heal.Batch) bool { return b.How == heal.Bit })
 }
