@@ -21,28 +21,29 @@ type Row struct {
 
 // Cell is the text of a key or a value. It may have any bytes.
 type Cell struct {
-	Text   string
+	Text   []byte
 	IsNull bool
 	IsCut  bool // Text is only the beginning of a very long value
 }
 
 // RowWriter lays out a table. It may hold rows back until Flush, so that it can fit the columns to them.
 type RowWriter interface {
+	// WriteRows must copy the texts of the cells that it keeps.
 	WriteRows([]Row) error
 	Flush()
 }
 
 // rowOverhead is about how many bytes of memory a Row needs besides its texts.
-const rowOverhead = 80
+const rowOverhead = 120
 
 // addRow adds a record to the output. d is zero unless the record was decoded.
 func (w *renderer) addRow(r *recordbatch.Record, d decoded) {
 	row := Row{Source: w.rowSource, Offset: r.Offset, Timestamp: r.Timestamp, Key: Cell{IsNull: true}, Value: Cell{IsNull: true}}
 	if r.HasKey {
-		row.Key = newCell(r.Key, w.decodedKey(d), w.rawDecoderOr(w.KeyText))
+		row.Key = w.out.newCell(r.Key, w.decodedKey(d), w.rawDecoderOr(w.KeyText))
 	}
 	if r.HasValue {
-		row.Value = newCell(r.Value, w.decodedValue(d), w.rawDecoderOr(w.ValueText))
+		row.Value = w.out.newCell(r.Value, w.decodedValue(d), w.rawDecoderOr(w.ValueText))
 	}
 	row.Failure = d.failure()
 	w.out.rows = append(w.out.rows, row)
@@ -50,7 +51,7 @@ func (w *renderer) addRow(r *recordbatch.Record, d decoded) {
 }
 
 // newCell returns the decoded text if there is one, and otherwise what the decoder makes of the content.
-func newCell(content, decodedText []byte, decoder Decoder) Cell {
+func (r *rendered) newCell(content, decodedText []byte, decoder Decoder) Cell {
 	if len(decodedText) > 0 {
 		content = decodedText
 		decoder = rawText
@@ -59,5 +60,7 @@ func newCell(content, decodedText []byte, decoder Decoder) Cell {
 	if isCut {
 		content = content[:decoder.cut(content, longValue)]
 	}
-	return Cell{Text: string(decoder.append(nil, content)), IsCut: isCut}
+	start := len(r.cells)
+	r.cells = decoder.append(r.cells, content)
+	return Cell{Text: r.cells[start:], IsCut: isCut}
 }

@@ -9,11 +9,11 @@ import (
 
 func TestCellOfALongValue(t *testing.T) {
 	value := bytes.Repeat([]byte("€"), longValue)
-	if c := newCell(value, nil, rawText); !c.IsCut || len(c.Text) > longValue || !utf8.ValidString(c.Text) {
+	if c := new(rendered).newCell(value, nil, rawText); !c.IsCut || len(c.Text) > longValue || !utf8.Valid(c.Text) {
 		t.Errorf("got %d bytes, cut: %t", len(c.Text), c.IsCut)
 	}
 	// The length and the hash must be those of the whole value.
-	if c := newCell(value, nil, optionsOf(t, "redacted").rawDecoderOr(StringText)); c.IsCut || !strings.Contains(c.Text, "196608 bytes") {
+	if c := new(rendered).newCell(value, nil, optionsOf(t, "redacted").rawDecoderOr(StringText)); c.IsCut || !strings.Contains(string(c.Text), "196608 bytes") {
 		t.Errorf("got %+v", c)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/dump"
 	"github.com/kafsck/kafsck/internal/text"
@@ -30,8 +31,8 @@ func TestRecordTableShowsUnusualRecords(t *testing.T) {
 	var out bytes.Buffer
 	tableOf(t, &out,
 		dump.Row{Offset: 9, Timestamp: -1, Key: dump.Cell{IsNull: true}},
-		dump.Row{Offset: 10, Key: dump.Cell{Text: "é\n"}, Value: dump.Cell{Text: "\x1b[2J\xff"}},
-		dump.Row{Offset: 1234567, Timestamp: math.MaxInt64, Value: dump.Cell{Text: "long", IsCut: true}},
+		dump.Row{Offset: 10, Key: dump.Cell{Text: []byte("é\n")}, Value: dump.Cell{Text: []byte("\x1b[2J\xff")}},
+		dump.Row{Offset: 1234567, Timestamp: math.MaxInt64, Value: dump.Cell{Text: []byte("long"), IsCut: true}},
 	).end()
 	want := ` offset  time (UTC)               key      value
       9  -                        (null)   (empty)
@@ -43,8 +44,30 @@ func TestRecordTableShowsUnusualRecords(t *testing.T) {
 	}
 }
 
+func TestRecordTableHasTheTimeOfEachRecord(t *testing.T) {
+	var table RecordTable
+	for _, ms := range []int64{0, 999, 1000, 1_790_000_000_123, 1_790_000_000_007, 1_790_000_001_050, 40, lastDate} {
+		if got, want := string(table.appendTime(nil, ms)), time.UnixMilli(ms).UTC().Format(time.DateTime+".000"); got != want {
+			t.Errorf("%d is %s, want %s", ms, got, want)
+		}
+	}
+	if year := time.UnixMilli(lastDate + 1).UTC().Year(); year != 10000 {
+		t.Errorf("lastDate is followed by the year %d", year)
+	}
+}
+
+func TestRecordTableCopiesTheCells(t *testing.T) {
+	var out bytes.Buffer
+	value := []byte("first")
+	table := tableOf(t, &out, dump.Row{Value: dump.Cell{Text: value}})
+	copy(value, "later")
+	if table.end(); !strings.HasSuffix(out.String(), " first\n") {
+		t.Errorf("got:\n%s", &out)
+	}
+}
+
 func TestRecordTableFitsTheTerminal(t *testing.T) {
-	long := dump.Cell{Text: strings.Repeat("ü", 200)}
+	long := dump.Cell{Text: []byte(strings.Repeat("ü", 200))}
 	for columns := 64; columns <= 140; columns++ {
 		var out bytes.Buffer
 		table := tableOf(t, ui.Screen{Writer: &out, Columns: columns, Rows: 24}, dump.Row{Offset: math.MaxInt64, Key: long, Value: long})
@@ -58,7 +81,7 @@ func TestRecordTableFitsTheTerminal(t *testing.T) {
 func TestRecordTableHoldsOnlySomeRows(t *testing.T) {
 	const records = 1000
 	var out bytes.Buffer
-	row := dump.Row{Value: dump.Cell{Text: strings.Repeat("x", mostHeldBytes/100)}}
+	row := dump.Row{Value: dump.Cell{Text: []byte(strings.Repeat("x", mostHeldBytes/100))}}
 	table := tableOf(t, &out, slices.Repeat([]dump.Row{row}, records)...)
 	held := len(table.held)
 	table.end()
@@ -68,7 +91,7 @@ func TestRecordTableHoldsOnlySomeRows(t *testing.T) {
 }
 
 func TestRecordTableSaysWhyARecordDoesNotDecode(t *testing.T) {
-	row := dump.Row{Offset: 1, Timestamp: -1, Value: dump.Cell{Text: "\x00"}, Failure: "value, byte 1, field \x1b: schema 2 is not among the schemas"}
+	row := dump.Row{Offset: 1, Timestamp: -1, Value: dump.Cell{Text: []byte("\x00")}, Failure: "value, byte 1, field \x1b: schema 2 is not among the schemas"}
 	var piped, screen bytes.Buffer
 	tableOf(t, &piped, row).end()
 	tableOf(t, ui.Screen{Writer: &screen, Columns: 60, Rows: 24}, row).end()
