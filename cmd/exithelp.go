@@ -26,7 +26,7 @@ var exitsOf = map[string]exitMeanings{
 	"kafsck":  {fine: nothingWrong, damage: needsAction, notFound: "what you asked for doesn't exist"},
 	"cluster": {fine: undamaged, damage: foundDamage, notFound: "the metadata log doesn't go back that far"},
 	"compare": {fine: "the replicas don't contradict each other", damage: "the replicas differ, or are damaged"},
-	"dump":    {fine: undamaged, damage: foundDamage, notFound: "--offset has found no record"},
+	"dump":    {fine: undamaged, damage: "what was read has damage, or --only-undecodable has found a record", notFound: "--offset has found no record"},
 	"explain": {notFound: "there is no error, or kafsck doesn't recognize it"},
 	"groups":  {fine: undamaged, damage: foundDamage, notFound: "the group doesn't exist, or the CSV would be empty"},
 	"index":   {fine: undamaged, damage: "done, but what was read has damage, or records are lost"},

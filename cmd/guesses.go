@@ -34,7 +34,7 @@ var meantFlags = []struct{ guesses, flags []string }{
 	{[]string{"until"}, []string{"to-time"}},
 	{[]string{"count", "max-messages", "head", "n", "c"}, []string{"limit"}},
 	{[]string{"n", "lines"}, []string{"tail"}},
-	{[]string{"grep", "search", "filter"}, []string{"key", "value"}},
+	{[]string{"search", "filter"}, []string{"grep"}},
 	{[]string{"payload", "data", "print-data", "values"}, []string{"print-data-log"}},
 	{[]string{"deep", "thorough", "full", "fast", "quick"}, []string{"full", "quick", "depth", "deep-iteration"}},
 	{[]string{"jobs", "threads", "parallel", "j"}, []string{"workers"}},

@@ -26,7 +26,7 @@ var (
 
 // mostUsedFlags are the flags that -h shows for each command.
 var mostUsedFlags = map[string][]string{
-	"dump":             {"print-data-log", "tail", "offset", "from-offset", "from-time", "key", "schemas", "only-damaged", "topic", "format"},
+	"dump":             {"print-data-log", "tail", "offset", "from-offset", "from-time", "grep", "schemas", "only-damaged", "topic", "format"},
 	"index":            {"simulate", "html", "topic", "newest", "format"},
 	"sanity-check":     {"notes", "fail-on", "ignore", "baseline", "topic", "kafka-version", "format"},
 	"lookup":           {"offset", "timestamp", "verify", "map", "topic", "partition", "format"},
@@ -51,10 +51,10 @@ var mostUsedFlags = map[string][]string{
 var flagGroups = map[string][]helpGroup{
 	"dump": {
 		{"Select records", []string{
-			"offset", "tail", "limit", "from-offset", "to-offset", "from-time", "to-time", "key", "value", "header", "producer-id",
+			"offset", "tail", "limit", "from-offset", "to-offset", "from-time", "to-time", "grep", "key", "value", "header", "producer-id",
 			"committed", "skip-damaged", "only-damaged", "only-undecodable",
 		}},
-		{"Choose what to print", []string{"print-data-log", "deep-iteration", "skip-record-metadata", "summary", "hex"}},
+		{"Choose what to print", []string{"print-data-log", "deep-iteration", "skip-record-metadata", "kcat-json", "summary", "hex"}},
 		{"Decode keys and values", []string{"decode", "schemas", "value-schema", "value-type", "key-schema", "key-type", "value-format"}},
 		{"Other flags of kafka-dump-log.sh", []string{
 			"files", "verify-index-only", "index-sanity-check", "max-bytes", "max-message-size", "key-decoder-class",

@@ -4,15 +4,18 @@ package cmd
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -39,7 +42,7 @@ type timeQuestion struct {
 }
 
 // The real kcat reads partitions from a real broker, and the broker answers ListOffsets.
-// Then dump and lookup read the files of that broker, and must give the same bytes and offsets.
+// Then dump and lookup read the files of that broker, and must give the same bytes, JSON and offsets.
 func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	if _, err := exec.LookPath("kcat"); err != nil {
 		t.Fatal("this test needs kcat: ", err)
@@ -52,6 +55,7 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	for _, name := range topics {
 		options.Create = append(options.Create, oracle.Topic{Name: name, Partitions: 1, Config: config})
 	}
+	options.Create = append(options.Create, oracle.Topic{Name: "appended", Partitions: 1, Config: map[string]string{"message.timestamp.type": "LogAppendTime"}})
 	broker := oracle.Open(t).BrokerUp(root, options)
 	produceMixed(t, broker.Address)
 	// The largest timestamp of the first segment is deleted, and so is that of the partition.
@@ -60,6 +64,7 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 		produceAt(t, client, &kgo.Record{Topic: "trimmed"}, ms)
 	}
 	deleteRecords(t, client, "trimmed", 2)
+	produceAt(t, client, &kgo.Record{Topic: "appended"}, 0)
 
 	consumed := map[[2]string][]byte{}
 	for _, format := range kcatFormats {
@@ -69,6 +74,10 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	const whole = `%o %k %s\n`
 	uncommitted := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-X", "isolation.level=read_uncommitted")
 	lastFive := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-o", "-5")
+	envelopes := map[string][]byte{}
+	for _, topic := range []string{"mixed", "trimmed", "appended"} {
+		envelopes[topic] = kcat(t, broker.Address, "-t", topic, "-J")
+	}
 	answers := map[timeQuestion]int64{}
 	for _, topic := range topics {
 		for _, timestamp := range []int64{-1, -2, -3, -4, kcatEpoch + 500} {
@@ -91,11 +100,66 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	}
 	same(uncommitted, "-f", whole, filepath.Join(root, "mixed-0"))
 	same(lastFive, "--tail", "5", "-f", whole, filepath.Join(root, "mixed-0"))
+	for topic, want := range envelopes {
+		got, stderr, code := run(t, "dump", "--committed", "-J", filepath.Join(root, topic+"-0"))
+		if code != exitOK {
+			t.Errorf("-J of %s: exit %d, %s", topic, code, stderr)
+		}
+		expectSameEnvelopes(t, got, want)
+	}
 	for q, want := range answers {
 		if got := lookedUp(t, root, q); got != want {
 			t.Errorf("%+v: lookup gives %d, the broker %d", q, got, want)
 		}
 	}
+}
+
+// expectSameEnvelopes compares the lines of dump -J with those of kcat -J. They may escape characters differently. kcat
+// prints bytes that aren't UTF-8 as they are, so base64 is decoded first, and then both get the same replacements.
+func expectSameEnvelopes(t *testing.T, ofKafsck, ofKcat []byte) {
+	t.Helper()
+	got, want := parseEnvelopes(t, ofKafsck), parseEnvelopes(t, ofKcat)
+	if len(got) != len(want) || len(want) == 0 {
+		t.Fatalf("dump -J prints %d records, and kcat %d", len(got), len(want))
+	}
+	decoded := func(text any) string {
+		b, err := base64.StdEncoding.DecodeString(text.(string))
+		if err != nil || utf8.Valid(b) {
+			t.Errorf("%q isn't the base64 of binary data: %v", text, err)
+		}
+		return string([]rune(string(b)))
+	}
+	for i, e := range got {
+		for _, field := range []string{"key", "payload"} {
+			if e[field+"Encoding"] == "base64" {
+				e[field] = decoded(e[field])
+				delete(e, field+"Encoding")
+			}
+		}
+		headers, _ := e["headers"].([]any)
+		encodings, _ := e["headersEncoding"].([]any)
+		for k, encoding := range encodings {
+			if encoding == "base64" {
+				headers[k] = decoded(headers[k])
+			}
+		}
+		delete(e, "headersEncoding")
+		if !reflect.DeepEqual(e, want[i]) {
+			t.Errorf("dump -J prints\n%#v\nand kcat\n%#v", e, want[i])
+		}
+	}
+}
+
+func parseEnvelopes(t *testing.T, output []byte) (all []map[string]any) {
+	t.Helper()
+	for line := range bytes.Lines(output) {
+		var e map[string]any
+		if err := json.Unmarshal(line, &e); err != nil {
+			t.Fatalf("%v in %q", err, line)
+		}
+		all = append(all, e)
+	}
+	return all
 }
 
 // lookedUp returns the offset that lookup gives, or −1 as a broker does.

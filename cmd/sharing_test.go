@@ -151,10 +151,10 @@ func bundleText(ctx context.Context, t *testing.T, root string, flags ...string)
 
 var keyedHash = regexp.MustCompile(`sha256:[0-9a-f]+`)
 
-func redactedDump(ctx context.Context, root, format string) string {
+func redactedDump(ctx context.Context, root string, flags ...string) string {
 	files, _ := filepath.Glob(filepath.Join(root, "codes-0", "*"))
-	args := []string{"dump", "--print-data-log", "--value-format", "redacted", "-f", format, filepath.Join(root, "meta.properties")}
-	return printed(ctx, append(args, files...)...)
+	args := []string{"dump", "--print-data-log", "--value-format", "redacted", filepath.Join(root, "meta.properties")}
+	return printed(ctx, slices.Concat(args, flags, files)...)
 }
 
 func TestSharedOutputIsIndependentOfKeysAndValues(t *testing.T) {
@@ -165,7 +165,7 @@ func TestSharedOutputIsIndependentOfKeysAndValues(t *testing.T) {
 		var description string
 		for twin := range shared {
 			description = writeTwin(t, root, seed, uint64(1+twin))
-			dumps := redactedDump(ctx, root, "text") + redactedDump(ctx, root, "json")
+			dumps := redactedDump(ctx, root) + redactedDump(ctx, root, "-f", "json") + redactedDump(ctx, root, "-J", "--grep", "^")
 			if isUndamaged := seed < 2; isUndamaged && !keyedHash.MatchString(dumps) {
 				t.Fatalf("the dumps have no record: %s", dumps)
 			}
@@ -198,7 +198,7 @@ func TestSharedOutputHasNoLogBytesFromAnIndex(t *testing.T) {
 			if err := errors.Join(err, os.WriteFile(index, log[from:from+size], 0o644), os.Chtimes(index, twinTime, twinTime)); err != nil {
 				t.Fatal(err)
 			}
-			dumps := redactedDump(ctx, root, "text") + redactedDump(ctx, root, "json") +
+			dumps := redactedDump(ctx, root) + redactedDump(ctx, root, "-f", "json") +
 				printed(ctx, "dump", "--value-format", "redacted", "--index-sanity-check", index)
 			members, _, _ := strings.Cut(bundleText(ctx, t, root), "kafsck-report/manifest.json") // it has their sizes
 			shared[twin] = longNumber.FindAllString(members+dumps, -1)
@@ -216,7 +216,7 @@ func TestEachRunHasItsOwnSecret(t *testing.T) {
 	writeTwin(t, root, 0, 1)
 	hashedTopic := regexp.MustCompile(`topic\.[0-9a-f]{16}`)
 	for name, hash := range map[string]func() string{
-		"dump":   func() string { return keyedHash.FindString(redactedDump(ctx, root, "text")) },
+		"dump":   func() string { return keyedHash.FindString(redactedDump(ctx, root)) },
 		"report": func() string { return hashedTopic.FindString(bundleText(ctx, t, root, "--redact-names")) },
 	} {
 		if first := hash(); first == hash() {

@@ -8,11 +8,13 @@
 // batch, or a range of bytes that isn't one.
 //
 // The "ranges" are the filters by offset, time and producer. A "search" filters by content, with --key, --value,
-// --header or --only-undecodable. The functions named "selects" apply all filters.
+// --header, --grep or --only-undecodable. The functions named "selects" apply all filters.
 //
 // A record is "unchecked" if it may differ from what the broker wrote: its batch is damaged, or has offsets that can't
 // be believed, or the record is an old message with a wrong checksum of its own.
 //
 // The "sides" of a record are its key and its value. A side is "undecoded" if kafsck has only its raw bytes, although it
 // should have a schema or the format of an internal topic, or looks as if it had a schema.
+//
+// The "envelope" of a record is the JSON object that kcat -J prints for it.
 package dump

@@ -227,7 +227,7 @@ func TestJSONTellsWhatIsThere(t *testing.T) {
 // Filtered output equals the same part of the whole dump.
 func TestFiltersChoose(t *testing.T) {
 	data := fixture.ReadFile(t, "kafka-4.4.0/closed/many-0/"+logName)
-	all, _, _ := dumped(t, data, func(o *Options) { o.Format, o.Deep = JSON, true })
+	all, _, _ := dumped(t, data, func(o *Options) { o.Format, o.PrintData = JSON, true })
 	lines := slices.Collect(strings.Lines(all))
 	records := slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return !strings.Contains(l, `"type":"record"`) })
 	offset := func(line string) int64 {
@@ -252,7 +252,7 @@ func TestFiltersChoose(t *testing.T) {
 			t.Errorf("%d workers: %d records from %d to %d, want %d", workers, len(got), first, last, len(want))
 		}
 	}
-	few, _, _ := dumped(t, data, func(o *Options) { o.Format, o.Deep, o.Limit, o.Workers = JSON, true, 7, 4 })
+	few, _, _ := dumped(t, data, func(o *Options) { o.Format, o.PrintData, o.Limit, o.Workers = JSON, true, 7, 4 })
 	if n := strings.Count(few, `"type":"record"`); n != 7 || !strings.HasPrefix(all, few) {
 		t.Errorf("%d records with a limit of 7", n)
 	}

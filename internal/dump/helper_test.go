@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dump/pattern"
+	"github.com/kafsck/kafsck/internal/secret"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -18,8 +19,9 @@ import (
 // word with a percent sign is a format string.
 func optionsOf(t *testing.T, settings string) *Options {
 	o := DefaultOptions()
-	formats := map[string]Format{"json": JSON, "hex": Hex, "table": Overview}
-	valueFormats := map[string]ValueFormat{"as-hex": ValueHex, "as-utf8": ValueUTF8, "redacted": ValueRedacted}
+	o.redactedText = redactedText(secret.Key{})
+	formats := map[string]Format{"json": JSON, "kcat": Envelope, "hex": Hex, "table": Overview}
+	valueFormats := map[string]ValueFormat{"as-hex": ValueHex, "as-utf8": ValueUTF8, "as-base64": ValueBase64, "redacted": ValueRedacted}
 	switches := map[string]*bool{
 		"data": &o.PrintData, "deep": &o.Deep, "terminal": &o.Terminal, "no-metadata": &o.SkipRecordMetadata,
 		"verify-index": &o.VerifyIndexOnly, "index-sanity": &o.IndexSanityCheck, "only-damaged": &o.OnlyDamaged,
@@ -29,7 +31,7 @@ func optionsOf(t *testing.T, settings string) *Options {
 		"from": &o.FromOffset, "to": &o.ToOffset, "since": &o.FromTime, "until": &o.ToTime,
 		"limit": &o.Limit, "tail": &o.Tail, "max-bytes": &o.MaxBytes,
 	}
-	patterns := map[string]**pattern.Pattern{"key": &o.Key, "value": &o.Value}
+	patterns := map[string]**pattern.Pattern{"key": &o.Key, "value": &o.Value, "grep": &o.Grep}
 	for word := range strings.FieldsSeq(settings) {
 		var err error
 		switch name, value, _ := strings.Cut(word, "="); {
@@ -53,6 +55,8 @@ func optionsOf(t *testing.T, settings string) *Options {
 			o.Headers = append(o.Headers, header)
 		case name == "class":
 			o.ValueText, err = DecoderByName(value)
+		case name == "key-class":
+			o.KeyText, err = DecoderByName(value)
 		case name == "decode":
 			o.Decode = topics.ForDirectory(value + "-0")
 		default:

@@ -71,3 +71,12 @@ func TestSingleRecordsNameTheirPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestDecoderClassesInJSON(t *testing.T) {
+	log := oneRecord(batchtest.KV("\xff\xff\xff\xfe", "ab"))
+	logCases{
+		{"a number", log, "json data key-class=int", counts{`"key":-2,"value":"ab",`: 1}},
+		{"bytes", log, "json data class=bytes", counts{`"keyEncoding":"base64","value":"6162",`: 1}},
+		{"redaction comes first", log, "json data key-class=int redacted", counts{`"key":"<redacted 4 bytes`: 1}},
+	}.run(t)
+}

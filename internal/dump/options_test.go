@@ -14,6 +14,10 @@ func TestOptionsThatImplyOthers(t *testing.T) {
 		{"undecodable records", func(o *Options) { o.OnlyUndecodable = true }, true, true},
 		{"a table", func(o *Options) { o.Format = Table }, true, false},
 		{"a format string", func(o *Options) { o.Format, o.Template = Formatted, new(Template) }, true, false},
+		{"a range in text", func(o *Options) { o.FromOffset = 1 }, false, false},
+		{"a range in JSON", func(o *Options) { o.Format, o.ToTime = JSON, 1 }, true, false},
+		{"committed records in JSON", func(o *Options) { o.Format, o.Committed = JSON, true }, true, false},
+		{"the structure in JSON", func(o *Options) { o.Format, o.Deep, o.Limit = JSON, true, 1 }, false, false},
 		{"the last records", func(o *Options) { o.Tail = 1 }, true, false},
 	} {
 		o := DefaultOptions()
@@ -28,6 +32,7 @@ func TestWhichOptionsContradictEachOther(t *testing.T) {
 	for settings, valid := range map[string]bool{
 		"table from=1":       true,
 		"table value=v":      false,
+		"table grep=v":       false,
 		"table header=h":     false,
 		"table undecodable":  false,
 		"table committed":    false,

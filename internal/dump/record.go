@@ -22,7 +22,7 @@ type recordWriter struct {
 	full func(text []byte) []byte
 
 	// A numbers value is a reusable piece of text in which only the numbers change.
-	lines  [3]*numbers // the start of a line, by timestamp type
+	lines  [3]*numbers // the start of a line of text or of an envelope, by timestamp type
 	object *numbers    // the start of an object in JSON
 	part   []byte      // a scratch buffer for the text of a value
 
@@ -59,37 +59,39 @@ func (w *recordWriter) value(dst, b []byte, decoder *Decoder) []byte {
 	return decoder.append(dst, b)
 }
 
-// contentOrNull appends a key or a value that may be absent, and that flags may hide or encode.
-func (w *recordWriter) contentOrNull(dst, b []byte, present bool, encoding string) []byte {
-	if !present || !w.PrintData {
+// content appends a key or a value as JSON. It may be absent, and flags may hide or encode it. class is the decoder from a
+// flag such as --key-decoder-class. base64Mark is appended after base64, and may be a further field that says so.
+func (w *recordWriter) content(dst, b []byte, present bool, class *Decoder, base64Mark string) []byte {
+	switch {
+	case !present || !w.PrintData:
 		return append(dst, "null"...)
+	case w.ValueFormat == ValueBase64:
+		return w.base64(dst, b, base64Mark)
+	case w.ValueFormat != ValueDecoded:
+		return w.quoted(dst, b, new(w.decoderOr(*class)))
+	case class.verbatim:
+		return w.stringOrBase64(dst, b, base64Mark)
+	case class.givesNumber(b):
+		return class.append(dst, b)
 	}
-	return w.content(dst, b, w.ValueFormat, encoding)
+	return w.quoted(dst, b, class)
 }
 
-// content appends a key or a value: a string if it is UTF-8, otherwise base64 and a second field that names the
-// encoding. The parameter encoding is the JSON text before that field, such as `,"valueEncoding":`.
-func (w *recordWriter) content(dst, b []byte, format ValueFormat, encoding string) []byte {
-	switch {
-	case format == ValueHex, format == ValueRedacted, format == ValueUTF8:
-		decoder := w.decoderOr(StringText) // format is w.ValueFormat here, which has its own decoder
-		return w.quoted(dst, b, &decoder)
-	case format == ValueBase64: // handled below, like bytes that are not UTF-8
-	case len(b) > longValue:
-		if utf8.Valid(b) {
-			return w.quoted(dst, b, nil)
-		}
-	default: // if b turns out not to be UTF-8, the escaped text is dropped
-		escaped, ascii := jsonvalue.AppendEscaped(append(dst, '"'), b)
-		if ascii || utf8.Valid(b) {
+// stringOrBase64 appends b as a JSON string if it is UTF-8, and otherwise in base64 with a mark.
+func (w *recordWriter) stringOrBase64(dst, b []byte, base64Mark string) []byte {
+	if len(b) <= longValue { // if b turns out not to be UTF-8, the escaped text is dropped
+		if escaped, ascii := jsonvalue.AppendEscaped(append(dst, '"'), b); ascii || utf8.Valid(b) {
 			return append(escaped, '"')
 		}
+	} else if utf8.Valid(b) {
+		return w.quoted(dst, b, nil)
 	}
-	dst = append(dst, '"')
-	dst = w.value(dst, b, &base64Text)
-	dst = append(dst, '"')
-	dst = append(dst, encoding...)
-	return append(dst, `"base64"`...)
+	return w.base64(dst, b, base64Mark)
+}
+
+func (w *recordWriter) base64(dst, b []byte, mark string) []byte {
+	dst = w.value(append(dst, '"'), b, &base64Text)
+	return append(append(dst, '"'), mark...)
 }
 
 // quoted appends the text of b as a JSON string. If decoder is nil, the text is b itself.

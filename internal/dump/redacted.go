@@ -3,11 +3,11 @@ package dump
 import (
 	"encoding/hex"
 	"io"
-	"strconv"
 
 	"github.com/kafsck/kafsck/internal/check/foreign"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/secret"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -18,13 +18,15 @@ import (
 // IsRedacted reports whether the dump is meant for sharing.
 func (o *Options) IsRedacted() bool { return o.ValueFormat == ValueRedacted }
 
-// appendRedacted appends a value's length and its keyed SHA-256 instead of the value.
-func (o *Options) appendRedacted(dst, b []byte) []byte {
-	dst = append(dst, "<redacted "...)
-	dst = strconv.AppendInt(dst, int64(len(b)), 10)
-	dst = append(dst, " bytes sha256:"...)
-	dst = hex.AppendEncode(dst, o.secret.Hash(b))
-	return append(dst, '>')
+// redactedText returns a decoder that prints a value's length and its keyed SHA-256 instead of the value.
+func redactedText(key secret.Key) Decoder {
+	hasher := key.Hasher()
+	return Decoder{append: func(dst, b []byte) []byte {
+		hash := hasher.Hash(b)
+		dst = appendInt(dst, "<redacted ", int64(len(b)))
+		dst = hex.AppendEncode(append(dst, " bytes sha256:"...), hash[:])
+		return append(dst, '>')
+	}}
 }
 
 // shownChecksum returns the number that Kafka's text has for the checksum of a batch or a record.

@@ -34,6 +34,26 @@ func TestSearchByHeaders(t *testing.T) {
 	})
 }
 
+func TestGrepSearchesKeysValuesAndHeaders(t *testing.T) {
+	log := logOf(
+		batchtest.NewBatch(0, 0, batchtest.KV("1", "v"), batchtest.KV("k", "1"), withHeaders(batchtest.KV("k", "v")), batchtest.Record{}),
+		batchtest.NewBatch(4, 0, batchtest.KV("\x00\x00\x12\x67", "")),
+		batchtest.Marker(5, 0, 1, 0, true, 0),
+	)
+	expectOutputs(t, log, map[string]string{
+		"%o grep=1":                    "012",
+		"%o grep=1 key=k":              "12",
+		"%o grep=1 value=v":            "02",
+		"%o grep=1 header=b":           "2",
+		"%o grep=^a$":                  "",  // the name of a header
+		"%o grep=^$":                   "4", // null isn't empty
+		"%o grep=^31$ as-hex":          "012",
+		"%o grep=^4711$ key-class=int": "4",
+		"%o grep=sha256 redacted":      "",
+	})
+	dumpLog(t, log, "grep=.*").expect(t, "a marker has no contents", counts{"| offset: ": 4, "endTxnMarker": 0})
+}
+
 func TestSearchPrintsHeadingsOnlyForMatches(t *testing.T) {
 	const none = "no record matches"
 	log := logOf(threeRecords())
@@ -62,7 +82,7 @@ func TestASearchFindsValuesThatAreNotAmongTheLoadedBytes(t *testing.T) {
 	}
 }
 
-// A search of values skips the records of a batch that lacks the pattern's literals. A pattern with an alternative
+// A search skips the records of a batch that lacks the pattern's literals. A pattern with an alternative
 // that has no literal, and never matches, takes the long way.
 func TestRulingOutABatchChangesNothing(t *testing.T) {
 	random := rand.New(rand.NewPCG(9, 10))
@@ -90,9 +110,10 @@ func TestRulingOutABatchChangesNothing(t *testing.T) {
 		}
 		dir := sample(t, changes{"0.log": log})
 		expression := []string{"Timeout", "(?i)TIMEOUT", "absent", "^//79$", "^fffefd$"}[random.IntN(5)]
-		for _, settings := range []string{"data", "json", "%o", "%o as-hex", "%o limit=2", "only-damaged", "committed", "from=7 to=19"} {
-			short := dumpIn(t, dir, "0.log", settings+" value="+expression)
-			long := dumpIn(t, dir, "0.log", settings+" value="+expression+`|\b\B`)
+		for _, settings := range []string{"data", "json", "kcat", "%o", "%o as-hex", "%o key-class=bytes", "%o limit=2", "only-damaged", "committed", "from=7 to=19"} {
+			settings += []string{" value=", " grep="}[random.IntN(2)]
+			short := dumpIn(t, dir, "0.log", settings+expression)
+			long := dumpIn(t, dir, "0.log", settings+expression+`|\b\B`)
 			if short.String() != long.String() || string(short.messages) != string(long.messages) {
 				t.Fatalf("%s, %s:\n%s%s\nwant:\n%s%s", settings, expression, short, short.messages, long, long.messages)
 			}

@@ -45,6 +45,26 @@ func TestWhenValuesAreCopiedWithoutDecoding(t *testing.T) {
 	}
 }
 
+func TestWhichSearchesRuleOutAWholeBatch(t *testing.T) {
+	b := &recordbatch.Batch{}
+	data := batchAt(0).Encode()
+	recordbatch.ParseHeader(b, data, 0)
+	b.Data = data
+	for settings, want := range map[string]bool{
+		"value=absent":                true,
+		"value=absent key-class=long": true,
+		"grep=absent":                 true,
+		"grep=absent value=v":         true,
+		"grep=absent key-class=long":  false,
+		"grep=absent class=long":      false,
+		"grep=k":                      false,
+	} {
+		if got := (&logDump{Options: optionsOf(t, settings)}).rulesOutBatch(b); got != want {
+			t.Errorf("%s: %v, want %v", settings, got, want)
+		}
+	}
+}
+
 func TestWhichRecordsTakeTheShortCutToJSON(t *testing.T) {
 	for _, c := range []struct {
 		name, key, value string

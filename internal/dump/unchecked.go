@@ -60,7 +60,7 @@ func (r *rendered) markUnchecked(format Format, offset int64) {
 	switch format {
 	case Overview: // nothing was rendered
 		return
-	case JSON:
+	case JSON, Envelope:
 		r.text = append(bytes.TrimSuffix(r.text, []byte("}\n")), `,"checked":false}`+"\n"...)
 	case Table:
 		r.rows[len(r.rows)-1].IsUnchecked = true

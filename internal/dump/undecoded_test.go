@@ -43,13 +43,19 @@ func TestUndecodedRecordsAreCountedIfTheOutputMayHideThem(t *testing.T) {
 		{"0.log", "%s undecodable", 0, 0, ""},
 		{"0.log", "data", 0, 0, ""},
 		{"0.log", "json", 0, 0, ""},
+		{"0.log", "kcat", 2, 1, "schema 2"},
+		{"0.log", "kcat as-hex", 0, 0, ""},
+		{"0.log", "%o grep=absent", 2, 1, "schema 2"},
+		{"0.log", "%o grep=^b$", 1, 2, "value, byte"},
+		{"0.log", "kcat grep=absent redacted", 2, 1, ""},
 		{offsetsLog, "auto value=absent", 1, 0, "value: "},
+		{offsetsLog, "auto kcat", 1, 0, "value: "},
 		{offsetsLog, "auto %o", 0, 0, ""},
 		{offsetsLog, "auto data", 0, 0, ""},
 	} {
 		got := dumpIn(t, dir, c.path, "use-schemas "+c.settings).summaries[0].Decoding
 		hasReason := strings.Contains(got.FirstReason, c.reason) && (got.FirstReason == "") == (c.reason == "")
-		if got.Undecoded != c.count || got.FirstOffset != c.offset || !hasReason {
+		if got.Undecoded != c.count || got.IsIncomplete != (c.count > 0) || got.FirstOffset != c.offset || !hasReason {
 			t.Errorf("%s: %+v", c.settings, got)
 		}
 	}
@@ -69,6 +75,7 @@ func TestUnknownSchemasAreCountedWithoutASubject(t *testing.T) {
 		"data json":    {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, DoubtfulKeys: 1},
 		"%k value=^b":  {SearchedValues: true, Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, MayMissMatches: true, DoubtfulKeys: 1},
 		"%o":           {},
+		"grep=absent":  {SearchedValues: true, Undecoded: 2, FirstReason: "value" + reason, MayMissMatches: true, DoubtfulKeys: 1},
 	} {
 		want.HasContents = true
 		if got := dumpIn(t, dir, "0.log", "use-schemas "+settings).summaries[0].Decoding; got != want {
@@ -88,7 +95,7 @@ func TestNothingIsCountedIfNoDecoderIsNeeded(t *testing.T) {
 }
 
 func TestLaterRecordsResetNothing(t *testing.T) {
-	want := Decoding{SearchedValues: true, Undecoded: 2, FirstOffset: 7, MayMissMatches: true, PrintsRawBytes: true}
+	want := Decoding{SearchedValues: true, IsIncomplete: true, Undecoded: 2, FirstOffset: 7, MayMissMatches: true, PrintsRawBytes: true}
 	got := want
 	got.Add(new(Decoding))
 	if got != want {
@@ -111,14 +118,15 @@ func TestWhichSideOfARecordIsCounted(t *testing.T) {
 	}{
 		{"a key that fails", failed, plain, keySide, 0},
 		{"a doubtful key", doubt, plain, keySide, 1},
-		{"the value comes first", doubt, failed, valueSide, 0},
+		{"the value comes first", failed, failed, valueSide, 0},
+		{"a failure comes before a doubt", failed, doubt, keySide, 0},
 		{"a schema that was deleted permanently", plain, deleted, noSide, 0},
 	} {
 		w := renderer{recordWriter: recordWriter{logDump: &logDump{Options: optionsOf(t, "%k%s")}}, out: new(rendered)}
 		r := &recordbatch.Record{HasKey: true, HasValue: true}
 		d := decoded{schema: &schemas.Record{Key: c.key, Value: c.value}}
 		w.countDecoding(r, d, true)
-		if got := w.sidePrintedRaw(r, d); got != c.want || w.out.decoding.DoubtfulKeys != c.doubtfulKeys {
+		if got := w.affectedSide(r, d, true); got != c.want || w.out.decoding.DoubtfulKeys != c.doubtfulKeys {
 			t.Errorf("%s: the side %q, with %+v", c.name, got, w.out.decoding)
 		}
 	}

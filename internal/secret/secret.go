@@ -7,6 +7,8 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"hash"
+	"sync"
 )
 
 // Key is the secret of one run.
@@ -28,9 +30,26 @@ func Fixed(ctx context.Context, key Key) context.Context {
 	return context.WithValue(ctx, contextKey{}, key)
 }
 
-// Hash returns the HMAC-SHA-256 of data.
-func (k Key) Hash(data []byte) []byte {
-	hash := hmac.New(sha256.New, k[:])
-	hash.Write(data)
-	return hash.Sum(nil)
+// Hasher computes the HMAC-SHA-256 of data with one key. Several goroutines may use it at once.
+type Hasher struct {
+	states sync.Pool // preparing an HMAC for a key takes longer than hashing a typical record
+}
+
+type hashState struct {
+	hmac hash.Hash
+	sum  [sha256.Size]byte
+}
+
+// Hasher returns the Hasher for k.
+func (k Key) Hasher() *Hasher {
+	return &Hasher{states: sync.Pool{New: func() any { return &hashState{hmac: hmac.New(sha256.New, k[:])} }}}
+}
+
+// Hash returns the hash of data.
+func (h *Hasher) Hash(data []byte) [sha256.Size]byte {
+	state := h.states.Get().(*hashState)
+	defer h.states.Put(state)
+	state.hmac.Reset()
+	state.hmac.Write(data)
+	return [sha256.Size]byte(state.hmac.Sum(state.sum[:0]))
 }

@@ -39,6 +39,16 @@ func (d *Decoded) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
+// AppendPayloadJSON is AppendPayload for a value that has decoded, but always gives JSON. Kafka's dump tool prints remote
+// log metadata in Java's notation, so that gets the form of cluster metadata instead.
+func (d *Decoded) AppendPayloadJSON(dst []byte) []byte {
+	if d.Topic == RemoteLogMetadata {
+		return d.appendMetadata(dst)
+	}
+	dst, _ = d.AppendPayload(dst)
+	return dst
+}
+
 func appendNumber(dst []byte, n int16, absent bool) []byte {
 	if absent {
 		return append(dst, "null"...)

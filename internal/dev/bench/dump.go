@@ -23,6 +23,7 @@ var dumps = []struct {
 	{"200 MB, zstd", input{"zstd", 2e8}, "dump -f table LOG", "dump LOG", ""},
 	{"1 GB", input{"plain", 1e9}, "dump --tail 10 PART", "", "read < 10 MB"},
 	{"1 GB", input{"plain", 1e9}, "dump -f json --print-data-log LOG", earlier, ""},
+	{"1 GB", input{"plain", 1e9}, "dump -J LOG", "dump -f json --print-data-log LOG", "ratio ≤ 1.1"},
 	{"2,000 tiny segments", input{"tiny-segments", 2000}, "dump --committed PART", "", ""},
 }
 

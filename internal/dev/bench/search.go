@@ -1,7 +1,10 @@
 package main
 
 import (
+	"encoding/binary"
+	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -47,12 +50,43 @@ func eventBatch(offset int64) batchtest.Batch {
 // events builds a partition without a log dir: n bytes of eventBatch.
 func events(codec batchtest.Codec) shape {
 	return func(root string, n int) error {
-		const batches = 64
-		template := rolled(batches, batches, func(offset int64) batchtest.Batch {
+		return repeatBatches(root, n, func(offset int64) batchtest.Batch {
 			return eventBatch(offset).WithCodec(codec, batchtest.Compression{})
-		})[0]
-		return writeSegment(filepath.Join(root, "t-0"), batchtest.NewRepeat(template, int64(n), template.Layout.NextOffset()))
+		})
 	}
+}
+
+// repeatBatches writes a partition of n bytes, which repeats the first 64 batches.
+func repeatBatches(root string, n int, batch func(offset int64) batchtest.Batch) error {
+	const batches = 64
+	template := rolled(batches, batches, batch)[0]
+	return writeSegment(filepath.Join(root, "t-0"), batchtest.NewRepeat(template, int64(n), template.Layout.NextOffset()))
+}
+
+const (
+	schemaFile  = "event.avsc"
+	eventSchema = `{"type":"record","name":"Event","fields":[{"name":"id","type":"string"},{"name":"user","type":"long"},
+		{"name":"page","type":"string"},{"name":"status","type":"string"}]}`
+)
+
+// avroEvents builds a partition of n bytes with values in plain Avro, and their schema. One of 10,240 has the plainWord.
+func avroEvents(root string, n int) error {
+	const perBatch = 160
+	appendString := func(dst []byte, s string) []byte { return append(binary.AppendVarint(dst, int64(len(s))), s...) }
+	err := repeatBatches(root, n, func(offset int64) batchtest.Batch {
+		var records []batchtest.Record
+		for o := offset; o < offset+perBatch; o++ {
+			status := "ok"
+			if o == perBatch/2 {
+				status = plainWord
+			}
+			value := binary.AppendVarint(appendString(nil, fmt.Sprintf("%032x", o*0x9e3779b97f)), o%1000)
+			value = appendString(appendString(value, fmt.Sprintf("/items/%05d", o*7919%100_000)), status)
+			records = append(records, batchtest.Record{Key: fmt.Appendf(nil, "user-%06d", o%1000), Value: value})
+		}
+		return batchtest.NewBatch(offset, firstTime+offset, records...)
+	})
+	return errors.Join(err, os.WriteFile(filepath.Join(root, schemaFile), []byte(eventSchema), 0o600))
 }
 
 // printSearches measures dump --value beside ripgrep, which counts the matching lines in the same files.

@@ -23,7 +23,7 @@ func shapeOf(name string) shape {
 // shapes build one log dir.
 var shapes = map[string]shape{
 	"plain": large(batchtest.None), "lz4": large(batchtest.Lz4), "zstd": large(batchtest.Zstd),
-	"events": events(batchtest.None), "zstd-events": events(batchtest.Zstd),
+	"events": events(batchtest.None), "zstd-events": events(batchtest.Zstd), "avro-events": avroEvents,
 	"event-segments": func(root string, n int) error { return broker{segments: rolled(6*n, 6, eventBatch)}.write(root) },
 	"singles":        func(root string, n int) error { return broker{segments: rolled(n, n, single(8))}.write(root) },
 	"forty":          func(root string, n int) error { return broker{segments: rolled(n, n/40, single(8))}.write(root) },

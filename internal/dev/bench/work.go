@@ -21,7 +21,7 @@ func (in input) String() string { return fmt.Sprintf("%s-%d", in.shape, in.n) }
 
 // arguments splits a command line. DIR is the log dir, PART its first partition, LOG that
 // one's first log, LOGS all of its logs, PARTS all partitions, and OUT a new path. Among
-// several brokers, DIR is the first and DIRS are all; DIGEST and LEADERS are beside them.
+// several brokers, DIR is the first and DIRS are all; DIGEST, LEADERS and SCHEMA are beside them.
 func arguments(line, root, out string) (args []string) {
 	dir := filepath.Join(root, "1")
 	if _, err := os.Stat(dir); err != nil {
@@ -32,6 +32,7 @@ func arguments(line, root, out string) (args []string) {
 		"DIR": dir, "PART": part, "PARTS": filepath.Join(dir, "t-*"),
 		"LOG": filepath.Join(part, batchtest.FileName(0, ".log")), "LOGS": filepath.Join(part, "*.log"),
 		"DIRS": filepath.Join(root, "*", "meta.properties"), "DIGEST": filepath.Join(root, digestFile), "LEADERS": filepath.Join(root, leadersFile),
+		"SCHEMA": filepath.Join(root, schemaFile),
 	}
 	for word := range strings.FieldsSeq(line) {
 		pattern, ok := patterns[word]
@@ -85,7 +86,9 @@ var workloads = []struct {
 	lines []string
 }{
 	{"1 GB, 16 KiB batches", input{"plain", 1e9}, []string{cat + " LOG", "dump LOG", kafka + " --files LOG", "rebuild-index LOG", "sanity-check LOG", scrub, franz + " LOG",
-		"dump --deep-iteration LOG", cat + " LOG > OUT", "dump --deep-iteration LOG > OUT", kafka + " --deep-iteration --files LOG", "salvage PART --out-dir OUT"}},
+		"dump --deep-iteration LOG", cat + " LOG > OUT", "dump --deep-iteration LOG > OUT", kafka + " --deep-iteration --files LOG", "salvage PART --out-dir OUT",
+		"dump -J LOG"}},
+	{"100 MB of Avro", input{"avro-events", 1e8}, []string{"sanity-check PART", "dump --grep " + plainWord + " --value-schema SCHEMA PART"}},
 	{"200 MB, lz4", input{"lz4", 2e8}, []string{"sanity-check LOG", franz + " LOG"}},
 	{"200 MB, zstd", input{"zstd", 2e8}, []string{"sanity-check LOG", franz + " LOG"}},
 	{"a million one-record batches", input{"singles", 1e6}, []string{cat + " LOG", "sanity-check DIR", scrub, "dump LOG", "index PART",

@@ -5,6 +5,7 @@ package recipes
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,8 +24,12 @@ func TestRecords(t *testing.T) {
 		blocks[m[1]] += m[2]
 	}
 	home := t.TempDir()
-	out := run(t, dir, "env", "HOME="+home, "LOGDIR=data", "sh", "-ec", blocks["sh"])
-	if strings.Count(out, `key: {"id":4711}`) != 1 || strings.Count(out, " error: ") != 10 {
+	const reportFailures = `trap 'echo "exit code $?"' ERR` + "\n"
+	out := run(t, dir, "env", "HOME="+home, "LOGDIR=data", "bash", "-c", reportFailures+blocks["sh"])
+	// The search can't look into a spoiled key, and --only-undecodable fails because it finds the spoiled orders.
+	failures := regexp.MustCompile(`(?m)^exit code \d+$`).FindAllString(out, -1)
+	hasRightExits := slices.Equal(failures, []string{"exit code 1", "exit code 3"})
+	if !hasRightExits || strings.Count(out, `key: {"id":4711}`) != 1 || strings.Count(out, " error: ") != 10 {
 		t.Errorf("the commands print:\n%s", out)
 	}
 	link := filepath.Join(home, "bin", "kafka-dump-log.sh")

@@ -18,7 +18,7 @@ import (
 type namer struct {
 	base   string // the directory to which paths are relative
 	redact bool
-	key    secret.Key // of the hashes
+	hasher *secret.Hasher
 	// parentPaths match the forms in which messages may contain base: as given, absolute, or with
 	// symbolic links resolved.
 	parentPaths []*regexp.Regexp
@@ -32,7 +32,7 @@ type namer struct {
 var word = regexp.MustCompile(`[A-Za-z0-9._-]+`)
 
 func newNamer(t *logdir.Target, redact bool, key secret.Key) *namer {
-	n := &namer{base: t.Path, redact: redact, key: key, words: map[string]string{}, irregular: map[string]string{}}
+	n := &namer{base: t.Path, redact: redact, hasher: key.Hasher(), words: map[string]string{}, irregular: map[string]string{}}
 	absolute, err := filepath.Abs(t.Path)
 	if err != nil {
 		absolute = t.Path
@@ -87,7 +87,8 @@ func (n *namer) register(name, shown string) {
 
 // hashed returns a replacement that is the same throughout one bundle.
 func (n *namer) hashed(kind, name string) string {
-	return kind + "." + hex.EncodeToString(n.key.Hash([]byte(name))[:8])
+	hash := n.hasher.Hash([]byte(name))
+	return kind + "." + hex.EncodeToString(hash[:8])
 }
 
 // Path returns a path as shown in the bundle.

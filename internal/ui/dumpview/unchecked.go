@@ -62,7 +62,7 @@ func uncheckedAdvice(format dump.Format, records int64) string {
 	switch format {
 	case dump.Table:
 		return `"` + uncheckedMark + `" marks such rows. ` + advice
-	case dump.JSON:
+	case dump.JSON, dump.Envelope:
 		return `"checked":false marks such records. ` + advice
 	}
 	return advice
