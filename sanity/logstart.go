@@ -37,9 +37,16 @@ func (p *partitionCheck) reportLogStartPastEnd() {
 	p.report.add(f)
 }
 
+func (p *partitionCheck) lostLogStart() *situation.SuggestedStart {
+	if p.checker.survey.BeforeStartup {
+		return p.checker.store.LogStartLostAtStartup(p.listing)
+	}
+	return p.checker.store.LostLogStart(p.listing)
+}
+
 // reportLostLogStart reports the deleted records that startup would bring back.
 func (p *partitionCheck) reportLostLogStart() {
-	start := p.checker.store.LostLogStart(p.listing)
+	start := p.lostLogStart()
 	if start == nil || p.partitionState.StartupAction != evidence.Stays {
 		return
 	}
@@ -48,7 +55,7 @@ func (p *partitionCheck) reportLostLogStart() {
 	f.LastOffset = start.Offset - 1
 	f.Message = fmt.Sprintf("the leader epochs of %s begin at offset %d, but %s has no usable entry for it",
 		p.listing.ParsedName, start.Offset, logdir.KindLogStarts)
-	f.Broker = fmt.Sprintf("consumers can read the offsets %d to %d, which were probably deleted", f.Offset, f.LastOffset)
+	f.Broker = fmt.Sprintf("consumers can read the offsets %d to %d, which may have been deleted", f.Offset, f.LastOffset)
 	if start.Remote {
 		f.Broker = "if this replica leads, consumers that start at the earliest offset may get no records"
 	}

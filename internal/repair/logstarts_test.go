@@ -76,7 +76,7 @@ func TestAReadableLogStartStaysUnlessItIsPastTheEnd(t *testing.T) {
 func TestWithoutADeletionAnEmptyLogStartFileIsOnlyDamageAfterACleanShutdown(t *testing.T) {
 	s := zooKeeper(t, "abc", "abc").write("1"+logStarts, entry(3))
 	s.write("0"+logStarts, "").plans()
-	s.cleanShutdown(0).plans("write-checkpoint 0/t-0")
+	s.cleanShutdown(0).plans("write-checkpoint 0" + logStarts)
 	s.write("0"+logStarts, "0\n0\n").plans()
 }
 

@@ -3,10 +3,13 @@ package repair
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 func TestIgnoringALogStartRestoresADirectoryFromABackup(t *testing.T) {
@@ -44,12 +47,11 @@ func TestALogStartThatOnlyTheEpochsShowIsADecision(t *testing.T) {
 			repairtest.Equal(t, "records at stake", d.RecordsAtStake, 2)
 			s.repair().leaves("0"+logStarts, content)
 
-			s.options.AcceptLogStart = []string{"*"}
+			s.options.AcceptLogStart = []string{"t-0"}
 			s.repair().leaves("0"+logStarts, entry(2))
 			s.plans()
 
 			s = lost()
-			s.options.AcceptLogStart = []string{"*"}
 			s.options.IgnoreLogStart = []string{"t-0"}
 			o := s.repair().leaves("0"+logStarts, "0\n0\n")
 			repairtest.Equal(t, "partitions without an effect", len(o.NothingToUndelete), 0)
@@ -82,7 +84,7 @@ func TestWhenTheEpochsNeedNoDecision(t *testing.T) {
 func TestAnEmptyCheckpointIsADecisionAfterACrashToo(t *testing.T) {
 	s := kraft(t, "abc").purged(0, 2).write("0"+logStarts, "")
 	s.plans("lost-log-start? 0" + logStarts)
-	s.options.AcceptLogStart = []string{"*"}
+	s.options.AcceptLogStart = []string{"t-0"}
 	s.repair().leaves("0"+logStarts, entry(2))
 	s.plans()
 }
@@ -122,29 +124,96 @@ func (s *scene) epochsBegin(epoch, offset int) *scene {
 	return s.write("0"+leaderEpochs, fmt.Sprintf("0\n1\n%d %d\n", epoch, offset)).write("0"+logStarts, "")
 }
 
-func TestOnlyASupportedLogStartIsRecommended(t *testing.T) {
-	restarted := kraft(t, "ab").content(segmentFile(0, 2, ".snapshot"))
+func TestALostLogStartHasNoRecommendation(t *testing.T) {
 	for name, c := range map[string]struct {
-		s           *scene
-		recommended bool
+		s             *scene
+		lacksReplicas bool
 	}{
-		"a deletion within an epoch":    {kraft(t, "abc").epochsBegin(0, 2), true},
-		"a deletion of everything":      {kraft(t, "ab").epochsBegin(0, 2), true},
+		"a deletion within an epoch":    {kraft(t, "abc").epochsBegin(0, 2), false},
+		"a deletion of everything":      {kraft(t, "ab").epochsBegin(0, 2), false},
 		"a whole segment before it":     {kraft(t, "a|bc").epochsBegin(0, 2), false},
 		"a higher epoch":                {kraft(t, "ab/c").epochsBegin(1, 2), false},
-		"a restart at that offset":      {kraft(t, "abc").epochsBegin(0, 2).write(segmentFile(0, 2, ".snapshot"), restarted), false},
 		"a replica with earlier epochs": {kraft(t, "abc", "abc").epochsBegin(0, 2), false},
-		"a replica that serves them":    {kraft(t, "abc", "abc").epochsBegin(0, 2).write("1/t-0/leader-epoch-checkpoint", "0\n1\n0 2\n").write("1"+logStarts, "0\n0\n"), false},
+		"a replica that wasn't given":   {kraft(t, "abc", "abc").epochsBegin(0, 2).only("0"), true},
 	} {
 		d := firstOf(t, c.s.plans("lost-log-start? 0"+logStarts).Decisions)
-		want := decision.SuggestedStart{Partition: "t-0", Offset: 2, Records: 2, Recommended: c.recommended}
-		repairtest.Equal(t, name, firstOf(t, d.LogStarts), want)
-		repairtest.Mentions(t, d.Recommended.Line(), "--accept-log-start", c.recommended)
+		start := firstOf(t, d.LogStarts)
+		want := decision.SuggestedStart{Partition: "t-0", Offset: 2, Records: 2, Timestamp: start.Timestamp, LacksReplicas: c.lacksReplicas}
+		repairtest.Equal(t, name, start, want)
+		repairtest.Equal(t, name+": the time is known", start.Timestamp > 0, true)
+		repairtest.Equal(t, name+": recommended commands", len(d.Recommended.Commands), 0)
+		repairtest.Mentions(t, d.Choices[0].Line(), "--ignore-log-start '*'", true)
+		repairtest.Mentions(t, d.Choices[1].Line(), "--accept-log-start t-0", true)
+		repairtest.Mentions(t, d.Advice, "other replicas", c.lacksReplicas)
 
-		c.s.options.AcceptLogStart = []string{"*"}
-		repairtest.Equal(t, name+": a pattern answers", len(c.s.plan().Decisions) == 0, c.recommended)
 		c.s.options.AcceptLogStart = []string{"t-0"}
 		c.s.repair().leaves("0"+logStarts, entry(2))
+		c.s.plans() // the command can be repeated
+	}
+}
+
+// twoLostStarts returns a broker on which only the leader epochs show the log start offsets 2 of t-0 and 1 of t-1.
+func twoLostStarts(t *testing.T) *scene {
+	return kraft(t, "abc").withSecondPartition().epochsBegin(0, 2).write("0/t-1/leader-epoch-checkpoint", "0\n1\n0 1\n")
+}
+
+func TestANameCountsForMoreThanThePatternThatKeepsRecords(t *testing.T) {
+	s := twoLostStarts(t)
+	s.options.AcceptLogStart = []string{"t-1"}
+	s.repair().leaves("0"+logStarts, "")
+	s.options.IgnoreLogStart = []string{"*"}
+	s.repair().leaves("0"+logStarts, "0\n1\nt 1 1\n")
+	s.plans()
+}
+
+func TestThePatternIsNotOfferedIfItWouldLowerAnotherLogStart(t *testing.T) {
+	s := kraft(t, "abc", "abc").withSecondPartition().epochsBegin(0, 2).write("1"+logStarts, "0\n1\nt 1 900\n")
+	decisions := s.plan().Decisions
+	d := decisions[slices.IndexFunc(decisions, func(d *decision.Decision) bool { return d.Kind == decision.LostLogStart })]
+	repairtest.Mentions(t, d.Choices[0].Line(), "--ignore-log-start t-0", true)
+}
+
+// The epochs of broker 0 have begun anew at 3, after a deletion up to 1.
+func TestKeepingRecordsUndoesNoProvenDeletion(t *testing.T) {
+	s := kraft(t, "abcd", "abcd").purged(1, 1).epochsBegin(0, 3)
+	repairtest.Equal(t, "records at stake", firstOf(t, s.plan().Decisions).RecordsAtStake, 2)
+	s.options.IgnoreLogStart = []string{"*"}
+	s.repair().leaves("0"+logStarts, entry(1))
+	s.plans()
+}
+
+func TestADeletionIsAlsoUndoneInALostCheckpoint(t *testing.T) {
+	s := kraft(t, "abc", "abc").purged(1, 2).epochsBegin(0, 2)
+	s.options.IgnoreLogStart = []string{"t-0"}
+	s.repair().leaves("0"+logStarts, "0\n0\n").leaves("1"+logStarts, "0\n0\n").leaves("0"+leaderEpochs, "0\n1\n0 0\n")
+	s.plans()
+}
+
+func TestARepairOfOnePartitionLeavesALostCheckpointAlone(t *testing.T) {
+	for name, content := range lostContents {
+		s := kraft(t, "abcd", "abcd").withSecondPartition().purged(0, 2).purged(1, 2).write("0"+logStarts, content).zero(0, 3)
+		s.write("0/t-1/leader-epoch-checkpoint", "0\n1\n0 1\n")
+		o := s.only("0/t-0", "1/t-0").repair().is("write-log 0/t-0").leaves("0"+logStarts, content)
+		repairtest.Equal(t, name+": the log start is still lost", o.SkipsLogStarts, true)
+		s.only("0", "1").plans("lost-log-start? 0" + logStarts)
+	}
+}
+
+func TestAnAnswerAboutALogStartThatCannotBeCarriedOutIsRefused(t *testing.T) {
+	accept, ignore := Options{AcceptLogStart: []string{"t-0"}}, Options{IgnoreLogStart: []string{"*"}}
+	for name, c := range map[string]struct {
+		s       *scene
+		options Options
+		says    string
+	}{
+		"accepted for a selection": {twoLostStarts(t).only("0/t-0"), accept, "the whole log dir"},
+		"ignored for a selection":  {twoLostStarts(t).only("0/t-0"), ignore, "the whole log dir"},
+		"no log start is lost":     {kraft(t, "abc"), accept, "no lost log start"},
+	} {
+		_, err := Read(t.Context(), c.s.open(), c.options)
+		if err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
 
@@ -153,11 +222,21 @@ func TestALostLogStartThatDoesNotMatter(t *testing.T) {
 		return kraft(t, append([]string{"abc"}, others...)...).epochsBegin(0, 2)
 	}
 	const asks = "lost-log-start? 0" + logStarts
-	lost().setting("cleanup.policy", "compact").plans()
-	lost().setting("cleanup.policy", "compact,delete").plans(asks)
+	lost().setting("cleanup.policy", "compact").plans(asks)
 	lost().setting("retention.bytes", "1").plans(asks)
 	lost("abc").only("0").leaders(ledByOther).plans()
 	lost("abc").cleanShutdown(0).only("0").leaders(offline).plans(asks)
+}
+
+func TestRetentionOnlyExcusesASegmentWhoseNewestRecordHasExpired(t *testing.T) {
+	for log, mustAsk := range map[string]bool{"ab|cd": false, "abc|d": true} {
+		s := kraft(t, log).epochsBegin(0, 1).setting("retention.ms", "1000")
+		secondRecord := firstOf(t, kraft(t, log).epochsBegin(0, 2).plan().Decisions).LogStarts[0].Timestamp
+		justExpired := storetest.At(t, time.UnixMilli(secondRecord+1001), s.opening, s.paths...)
+		plan, err := Read(t.Context(), justExpired, s.options)
+		s.Must(err)
+		repairtest.Equal(t, log+": a question", plan.LeavesDamage(), mustAsk)
+	}
 }
 
 func TestAFailedStartupLosesTheLogStarts(t *testing.T) {
@@ -165,7 +244,11 @@ func TestAFailedStartupLosesTheLogStarts(t *testing.T) {
 	stopped := func() *scene { return kraft(t, "abc").purged(0, 2).cleanShutdown(0).write("0"+logStarts, noEntries) }
 	stopped().write("0"+recoveryPoints, entry(3)).plans() // the broker has run since, and served the records again
 
-	for want, answer := range map[string]Options{entry(2): {AcceptLogStart: []string{"*"}}, entry(0): {IgnoreLogStart: []string{"t-0"}}} {
+	// No high watermark needs to confirm it.
+	kraft(t, "abc").purged(0, 2).write("0"+logStarts, noEntries).write("0"+recoveryPoints, noEntries).remove("0" + watermarks).
+		plans("lost-log-start? 0" + logStarts)
+
+	for want, answer := range map[string]Options{entry(2): {AcceptLogStart: []string{"t-0"}}, entry(0): {IgnoreLogStart: []string{"t-0"}}} {
 		s := stopped().write("0"+recoveryPoints, noEntries)
 		s.plans("lost-log-start? 0" + logStarts)
 		s.options = answer

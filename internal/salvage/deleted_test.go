@@ -79,7 +79,8 @@ func TestALostCheckpointIsReported(t *testing.T) {
 	}
 }
 
-// Only a fixture loses the batches that the leader epochs show as deleted. A rescue keeps them, and doesn't expose them.
+// Only a fixture loses the batches that the leader epochs show as deleted. A rescue keeps them, and hides them if their
+// checkpoint was lost.
 func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 	everything := Options{Range: &offsets.Span{First: 0, Last: 3}}
 	for name, c := range map[string]struct {
@@ -93,8 +94,7 @@ func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 		"a fixture from a copy":             {log: "a b c d", isCopy: true, options: everything, batches: 2},
 		"a rescue":                          {log: "a b c d", batches: 4, isHidden: true},
 		"a rescue whose epochs may be late": {log: "a | b c d", batches: 4, isHidden: true},
-		"a rescue from a copy":              {log: "a b c d", isCopy: true, batches: 4, isHidden: true},
-		"a copy whose epochs may be late":   {log: "a | b c d", isCopy: true, batches: 4},
+		"a rescue from a copy":              {log: "a b c d", isCopy: true, batches: 4},
 		"for another log dir":               {log: "a b c d", isMoved: true},
 	} {
 		dir := replicaOf(t, c.log)

@@ -10,13 +10,14 @@ import (
 )
 
 // This file decides what becomes of the records that only the leader epochs show as deleted. A fixture is meant for other
-// people, and leaves them out. Any other result may be the last copy, so it keeps them, and hides them with its checkpoint.
+// people, and leaves them out. Any other result may be the last copy, so it keeps them. If the source has lost its checkpoint,
+// the result hides them with its own, and the run ends with a decision.
 
 // suggestedStart is the log start offset that the leader epochs of a source show.
 type suggestedStart struct {
 	situation.SuggestedStart
 	source *logdir.Partition
-	// isLost is false for a copy, which never had a checkpoint, and for records that have expired anyway.
+	// isLost is false for a copy or a new partition, which never had a checkpoint, and for records that have expired anyway.
 	isLost bool
 }
 
@@ -41,7 +42,7 @@ func (s *suggestedStart) doubt() error {
 
 // checkpointedStart returns the job's entry for the checkpoint of a new log dir.
 func (j *Job) checkpointedStart() int64 {
-	if s := j.suggestedStart; s != nil && !s.Remote && (s.isLost || s.Supported) {
+	if s := j.suggestedStart; s != nil && !s.Remote && s.isLost {
 		return s.Offset
 	}
 	return j.LogStart

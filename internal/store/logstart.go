@@ -2,26 +2,31 @@ package store
 
 import (
 	"fmt"
-	"slices"
 
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/topics/remotelog"
 )
 
-// LostLogStart is the one rule by which all commands doubt a log start offset. It returns nil unless the checkpoint has
+// LogStartLostAtStartup is the one rule by which kafsck doubts a log start offset. It returns nil unless the checkpoint has
 // forgotten the partition, its leader epochs show a deletion, and startup would bring back records that matter.
-func (s *Store) LostLogStart(p *logdir.Partition) *situation.SuggestedStart {
+func (s *Store) LogStartLostAtStartup(p *logdir.Partition) *situation.SuggestedStart {
 	if !situation.CheckpointForgot(p) {
 		return nil
 	}
 	start := s.SuggestedLogStart(p)
-	if start == nil || s.hasExpiredBefore(p, start) {
+	if start == nil || !start.Remote && s.hasExpiredBefore(p, start.Offset) {
+		return nil
+	}
+	return start
+}
+
+// LostLogStart is LogStartLostAtStartup for the commands that prepare no startup. They accept the files of a new partition,
+// such as those that a CI job has captured, because nothing is wrong with them.
+func (s *Store) LostLogStart(p *logdir.Partition) *situation.SuggestedStart {
+	start := s.LogStartLostAtStartup(p)
+	if start == nil || situation.MayAwaitFirstCheckpoint(p) {
 		return nil
 	}
 	return start
@@ -35,48 +40,38 @@ func (s *Store) SuggestedLogStart(p *logdir.Partition) *situation.SuggestedStart
 	if !hasNoCheckpoint && !situation.CheckpointForgot(p) || len(epochs) == 0 || epochs[0].StartOffset <= 0 {
 		return nil
 	}
-	first := epochs[0]
-	if first.StartOffset < p.FirstBase() {
-		return suggestedRemoteStart(s.Bounds(p), first)
+	if offset := epochs[0].StartOffset; offset < p.FirstBase() {
+		// Without a checkpoint, a broker starts the log with the oldest remote segment.
+		if remote := s.Bounds(p); !remote.Enabled.On || !remote.MayBeStored(0, offset-1) {
+			return nil
+		}
+		return &situation.SuggestedStart{Offset: offset, Timestamp: -1, Remote: true}
 	}
-	start := situation.SuggestedStartOf(p)
-	if start == nil || s.NeverExpires(p) { // neither DeleteRecords nor retention shortens a log that is only compacted
+	// Today's policy excuses no other topic: to delete records of a compacted one, an operator changes its policy for a moment.
+	if compactedByKafka(p.ParsedName.Topic) && s.NeverExpires(p) {
 		return nil
 	}
-	start.Supported = start.Supported && !hasWholeUploadBefore(s.Bounds(p), start.Offset)
-	return start
+	return situation.SuggestedStartOf(p)
 }
 
-// suggestedRemoteStart is situation.SuggestedStartOf for epochs that begin before the first local segment. Without a
-// checkpoint, a broker starts the log with the oldest remote segment.
-func suggestedRemoteStart(remote tier.Range, first statefile.EpochEntry) *situation.SuggestedStart {
-	if !remote.Enabled.On || !remote.MayBeStored(0, first.StartOffset-1) {
-		return nil
-	}
-	hasOtherEpochBefore := func(s remotelog.Segment) bool {
-		epoch, isKnown := leaderepoch.History(s.Epochs).At(first.StartOffset - 1)
-		return !s.Deleted && s.Offsets.Has(first.StartOffset-1) && isKnown && epoch != first.Epoch
-	}
-	continuesEpoch := remote.SplitsUpload(first.StartOffset) && !slices.ContainsFunc(remote.Catalog.Segments, hasOtherEpochBefore)
-	return &situation.SuggestedStart{
-		Offset: first.StartOffset, Remote: true, Supported: continuesEpoch && !hasWholeUploadBefore(remote, first.StartOffset),
-	}
-}
-
-func hasWholeUploadBefore(remote tier.Range, offset int64) bool {
-	return slices.ContainsFunc(remote.Catalog.Segments, func(s remotelog.Segment) bool { return !s.Deleted && s.Offsets.Last < offset })
-}
-
-// hasExpiredBefore reports whether the records before a start are older than a known retention.ms. That is usual on a follower,
-// which takes the start from a leader whose segments begin at other offsets. retention.bytes doesn't count, because an idle
-// partition keeps its oldest segment for ever.
-func (s *Store) hasExpiredBefore(p *logdir.Partition, start *situation.SuggestedStart) bool {
-	c, before := s.Config(p), start.Before
-	if before == nil || !s.DeletesByRetention(p, c) {
+// hasExpiredBefore reports whether a known retention.ms deletes every segment that begins before an offset. A segment expires by
+// its newest record, and serves the older ones until then. retention.bytes doesn't count, because an idle partition keeps its
+// oldest segment for ever.
+func (s *Store) hasExpiredBefore(p *logdir.Partition, offset int64) bool {
+	config := s.Config(p)
+	if !config.RetentionMs.Known || !s.DeletesByRetention(p, config) {
 		return false
 	}
-	isTooOld := before.MaxTimestamp >= 0 && retention.Limits{Ms: c.RetentionMs.Value}.Expired(before.MaxTimestamp, s.Now())
-	return c.RetentionMs.Known && isTooOld
+	limits := retention.Limits{Ms: config.RetentionMs.Value}
+	for _, segment := range p.Segments {
+		if segment.BaseOffset >= offset || segment.Log == nil {
+			continue
+		}
+		if newest, err := retention.Newest(&segment); err != nil || !limits.Expired(newest, s.Now()) {
+			return false
+		}
+	}
+	return true
 }
 
 // LostLogStartError is how a command that reads records reports a LostLogStart. It is something to decide, and no failure.

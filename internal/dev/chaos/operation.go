@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -34,8 +33,6 @@ var logStartFaults = []fault{
 	{"the log starts are emptied", func(s *site) string { return s.write(s.checkpoint(raw.LogStarts), nil) }},
 	{"the log starts are zeroed", func(s *site) string { return s.write(s.checkpoint(raw.LogStarts), make([]byte, 20)) }},
 	{"a startup fails", func(s *site) string {
-		anHourAgo := time.Now().Add(-time.Hour)
-		s.check(os.Chtimes(s.checkpoint(raw.HighWatermarks), anHourAgo, anHourAgo))
 		s.write(s.checkpoint(raw.RecoveryPoints), batchtest.OffsetCheckpoint())
 		return s.write(s.checkpoint(raw.LogStarts), batchtest.OffsetCheckpoint())
 	}},
@@ -59,8 +56,10 @@ func (d *Day) strikeOneOf(r *Replica, faults []fault) {
 func (d *Day) Operate() {
 	for _, p := range d.Partitions {
 		epoch := p.batches[len(p.batches)-1].LeaderEpoch
-		// A leader that restarts gets a higher epoch. Its followers may restart without it.
-		if len(p.Replicas) == 1 || d.dice.IntN(2) == 0 {
+		// With KRaft, a leader that restarts gets a higher epoch. Its followers may restart without it, and a single broker
+		// with ZooKeeper keeps its epoch.
+		isAlone := len(p.Replicas) == 1
+		if isAlone && !d.ZooKeeper || !isAlone && d.dice.IntN(2) == 0 {
 			epoch++
 		}
 		for range 1 + d.dice.IntN(12) {

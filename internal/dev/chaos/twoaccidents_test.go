@@ -2,6 +2,7 @@ package chaos_test
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -20,6 +21,7 @@ func eachPairOfAccidents(t *testing.T, first, seeds uint64) {
 		{name: "purged", Shape: chaos.Shape{Purged: true, ZooKeeper: true}},
 		{name: "only-replica", Shape: chaos.Shape{OneReplica: true}},
 		{name: "only-replica-purged", Shape: chaos.Shape{OneReplica: true, Purged: true}},
+		{name: "only-replica-zookeeper", Shape: chaos.Shape{OneReplica: true, ZooKeeper: true}},
 	} {
 		for seed := range fixture.Seeds(t, seeds) {
 			seed += first
@@ -28,8 +30,8 @@ func eachPairOfAccidents(t *testing.T, first, seeds uint64) {
 	}
 }
 
-// A harmless accident leaves traces that a later one must not take for evidence. After the recommended commands, no live
-// record is missing that a plain start would have kept.
+// A harmless accident leaves traces that a later one must not take for evidence. Neither the recommended commands nor the first
+// choice about a lost log start lose a live record that a plain start would have kept, whichever brokers kafsck is given.
 func twoAccidents(o *operator, seed uint64) {
 	replica := o.Partitions[seed%2].Replicas[0]
 	o.StopAll(seed%7 != 0)
@@ -38,28 +40,55 @@ func twoAccidents(o *operator, seed uint64) {
 		o.Fatalf("the first accident gets the answer %s", start)
 	}
 	o.Operate()
-	dirs := o.Nodes[replica.Node()-1].Dirs()
-	// After one more startup, only the other replicas show where a follower's epochs have begun anew.
-	if seed%3 == 0 {
+	if seed%3 == 0 { // one more startup removes the producer snapshot that shows where the epochs have begun anew
 		o.Operate()
-		dirs = o.Dirs()
 	}
 	o.StopAll(seed%11 != 0)
-	hasOtherFaults := seed%5 == 4 // they may leave a decision without a recommendation
+	hasOtherFaults := seed%5 == 4 // they may leave another decision without a recommendation
 	if hasOtherFaults {
 		o.Hurt()
-		dirs = o.Dirs()
 	}
 	o.LoseLogStarts(replica)
 
-	plainStart := o.liveRecords()
-	if start := o.runRecommended(dirs); !hasOtherFaults && start != "yes" {
+	plainStart, logStarts := o.liveRecords(), o.logStarts()
+	if !hasOtherFaults {
+		for _, n := range o.Nodes {
+			o.runRecommended(n.Dirs())
+		}
+		if now := o.logStarts(); !maps.Equal(now, logStarts) {
+			o.Errorf("without a second copy, the advice changes the log start offsets from %v to %v", logStarts, now)
+		}
+	}
+	o.runRecommended(o.Dirs())
+	o.keepAllRecords()
+	if start := o.runRecommended(o.Dirs()); !hasOtherFaults && start != "yes" {
 		o.Errorf("the advice ends with the answer %s", start)
 	}
 	afterwards := o.liveRecords()
 	for _, p := range o.Partitions {
 		if missing := slices.DeleteFunc(plainStart[p], func(offset int64) bool { return slices.Contains(afterwards[p], offset) }); len(missing) > 0 {
 			o.Errorf("%s lacks the offsets %v, which a plain start keeps", p.Name(), missing)
+		}
+	}
+}
+
+// logStarts returns the offset at which startup begins the log of each replica, by its path.
+func (o *operator) logStarts() map[string]int64 {
+	starts := map[string]int64{}
+	for _, p := range o.Partitions {
+		for _, r := range p.Replicas {
+			starts[r.Path], _ = p.Load(r.Path).Bounds()
+		}
+	}
+	return starts
+}
+
+// keepAllRecords takes the first choice if the plan asks about lost log start offsets.
+func (o *operator) keepAllRecords() {
+	plan, _ := o.run(append([]string{"repair"}, o.Dirs()...)...)
+	for _, d := range lines[decision](o, plan, "repair-decision") {
+		if d.Kind == "lost-log-start" {
+			o.runAdvised(pasted.Words(d.Choices[0].Command))
 		}
 	}
 }
@@ -92,16 +121,22 @@ func (o *operator) askStatus(dirs []string) (start string, command []string) {
 // runRecommended runs each repair that status recommends, without a thought. It returns the last answer of status.
 func (o *operator) runRecommended(dirs []string) (start string) {
 	const mostRounds = 6
-	for round := range mostRounds {
+	for range mostRounds {
 		start, command := o.askStatus(dirs)
 		if !slices.Contains(command, "--apply") && !slices.Contains(command, "rebuild-index") {
 			return start
 		}
-		if i := slices.Index(command, "OUT"); i >= 0 {
-			command[i] = filepath.Join(o.work, fmt.Sprint("out", round))
-		}
-		o.run(command[1:]...)
+		o.runAdvised(command)
 	}
 	o.Fatal("the advice doesn't end")
 	return ""
+}
+
+// runAdvised runs a command as it was printed, with a new directory for OUT.
+func (o *operator) runAdvised(command []string) {
+	if i := slices.Index(command, "OUT"); i >= 0 {
+		command[i] = filepath.Join(o.work, fmt.Sprint("kept", len(o.kept)))
+		o.kept = append(o.kept, command[i])
+	}
+	o.run(command[1:]...)
 }

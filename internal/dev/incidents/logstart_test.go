@@ -15,7 +15,7 @@ import (
 
 // TestLostEpochsAndAFailedStartup has two accidents. First a broker loses the leader epochs of one topic, and begins them
 // anew. Later it gives up on its controller, and rewrites its checkpoints without any partition. The epochs of both topics
-// then begin late, but the recommended command only hides the records that were deleted.
+// then begin late, so kafsck recommends nothing, and the operator's answers hide only the records that were deleted.
 func TestLostEpochsAndAFailedStartup(t *testing.T) {
 	k, p := oracle.Open(t), &page{t: t, dir: t.TempDir()}
 	const controller, broker = 0, 1
@@ -41,13 +41,14 @@ func TestLostEpochsAndAFailedStartup(t *testing.T) {
 
 	failStartup(t, k, dir)
 	p.shell("cp -a data unrepaired")
-	next := p.find(p.shell("kafsck status -f json data"), `"command":"(kafsck repair --apply [^"]*)"`)
-	p.shell(strings.ReplaceAll(next, "OUT", "out"))
+	p.find(p.shell("kafsck status -f json data"), `"command":(null)`)
+	keepAll := p.find(p.shell("kafsck repair -f json data"), `"command":"(kafsck repair --apply [^"]*--ignore-log-start [^"]*)"`)
+	p.shell(strings.ReplaceAll(keepAll, "OUT", "out") + " --accept-log-start erased-0")
 	p.mayStart(dir)
 	up.LaunchNode(controller)
 	up.StartNode(broker)
 	if got := up.Read("erased", "anew"); got["erased-0"].Records != 40 || got["anew-0"].Records != 150 {
-		t.Errorf("after the recommended command, a consumer gets %+v", got)
+		t.Errorf("after the answers, a consumer gets %+v", got)
 	}
 
 	up.StopNode(broker)

@@ -5,10 +5,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
 )
 
-// This file adds what the other replicas show about a log start offset that a checkpoint has lost (store.LostLogStart).
+// This file adds what the other replicas show about a log start offset that a checkpoint has lost (store.LogStartLostAtStartup).
 
 // findLostStarts sets the LostStart of the replicas. A follower needs none, because it adopts that of its running leader.
 func (p *Partition) findLostStarts() {
@@ -19,7 +18,7 @@ func (p *Partition) findLostStarts() {
 		case p.RunningLeader >= 0 && !r.MayLead():
 			r.withdraw(r.Findings[i])
 		default:
-			r.LostStart = p.cluster.Store.LostLogStart(r.Listing)
+			r.LostStart = p.cluster.Store.LogStartLostAtStartup(r.Listing)
 		}
 	}
 }
@@ -40,23 +39,11 @@ func (p *Partition) WithUnprovenStart() []*Replica {
 	return slices.DeleteFunc(slices.Clone(p.InGivenLogDirs), func(r *Replica) bool { return r.LostStart == nil || p.ProvesLostStart(r) })
 }
 
-// SupportsLostStarts reports whether the files support every unproven start. One answer applies to all replicas.
-func (p *Partition) SupportsLostStarts() bool {
-	return !slices.ContainsFunc(p.WithUnprovenStart(), func(r *Replica) bool { return !r.LostStart.Supported || p.contradicts(r, r.LostStart) })
-}
-
-// contradicts reports whether a replica that is as recent as r knows nothing of a deletion. It would have got the log start
-// offset with the records.
-func (p *Partition) contradicts(r *Replica, start *situation.SuggestedStart) bool {
-	return slices.ContainsFunc(p.Replicas, func(other *Replica) bool {
-		isAsRecent := !other.Backup && other.IntactEnd() >= r.IntactEnd()
-		hasEarlierEpochs := other.hasOwnEpochs() && other.Epochs[0].StartOffset < start.Offset
-		return isAsRecent && (hasEarlierEpochs || other.hasIntactLogStart() && other.Start() < start.Offset)
-	})
-}
-
-func (r *Replica) hasIntactLogStart() bool {
-	return r.Listing != nil && r.Listing.LogDir().Checkpoint(logdir.KindLogStarts).OK() && !situation.CheckpointForgot(r.Listing)
+// NeedsNewLogStarts reports whether a replica in a given log dir can only get an entry in log-start-offset-checkpoint as a part of
+// a new file for the whole log dir. With a single entry, a lost file would look intact, and nobody would be asked about the others.
+func (r *Replica) NeedsNewLogStarts() bool {
+	file := r.LogDir.Evidence.Listing.Checkpoint(logdir.KindLogStarts)
+	return r.LostStart != nil || !file.OK() || file.Size == 0
 }
 
 func (r *Replica) hasOwnEpochs() bool { return len(r.Epochs) > 0 && !r.EpochsInferred }

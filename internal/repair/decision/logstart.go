@@ -16,15 +16,20 @@ type SuggestedStart struct {
 	Records int64
 	// IsUpperBound means that some of those offsets may be compacted away, or transaction markers.
 	IsUpperBound bool
-	// Recommended means that the files support it, so that a pattern in --accept-log-start covers it.
-	Recommended bool
+	// Timestamp is that of the last batch with such records, or −1 if it is unknown.
+	Timestamp int64
+	// LacksReplicas means that the partition may have replicas that kafsck hasn't seen, which could prove the offset.
+	LacksReplicas bool
 }
 
-// SuggestedStartOf describes the LostStart of a replica.
-func SuggestedStartOf(p *survey.Partition, r *survey.Replica) SuggestedStart {
-	s := SuggestedStart{Partition: p.Name.String(), Offset: r.LostStart.Offset, Records: UnknownCount, Recommended: p.SupportsLostStarts()}
+// SuggestedStartOf describes the LostStart of a replica, whose records before the offset hiddenBelow stay hidden in any case.
+func SuggestedStartOf(p *survey.Partition, r *survey.Replica, hiddenBelow int64) SuggestedStart {
+	s := SuggestedStart{
+		Partition: p.Name.String(), Offset: r.LostStart.Offset, Records: UnknownCount, Timestamp: r.LostStart.Timestamp,
+		LacksReplicas: !p.AllSeen() && !p.ProbablyAllSeen(),
+	}
 	if !r.LostStart.Remote {
-		s.Records = r.PresentOffsets().Intersect(offsets.Between(0, s.Offset)).Count()
+		s.Records = r.PresentOffsets().Intersect(offsets.Between(hiddenBelow, s.Offset)).Count()
 		s.IsUpperBound = p.Compacted() || r.Transactional
 	}
 	return s
@@ -41,7 +46,19 @@ func (s SuggestedStart) Hidden() string {
 	return text.Count(s.Records, "record")
 }
 
-// String names them with their place, as in "13 records of orders-0 before offset 103".
+// String names them with their place and time, as in "13 records of orders-0 before offset 103 (until 2026-03-01T09:30:00.000Z)".
 func (s SuggestedStart) String() string {
-	return fmt.Sprintf("%s of %s before offset %d", s.Hidden(), s.Partition, s.Offset)
+	records := fmt.Sprintf("%s of %s before offset %d", s.Hidden(), s.Partition, s.Offset)
+	if s.Timestamp < 0 {
+		return records
+	}
+	return fmt.Sprintf("%s (until %s)", records, text.Time(s.Timestamp))
+}
+
+// Describe returns the String of each start.
+func Describe(starts []SuggestedStart) (all []string) {
+	for _, s := range starts {
+		all = append(all, s.String())
+	}
+	return all
 }

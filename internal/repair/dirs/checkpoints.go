@@ -39,6 +39,9 @@ func CheckpointChanges(dirs []*facts.LogDir, partitions []*planned.Partition, wo
 // ownEdits returns the entries that the repair changes for the replicas in a log dir.
 func ownEdits(kind logdir.Kind, replicas []*planned.Replica) (edits []statefile.CheckpointEntry) {
 	for _, r := range replicas {
+		if kind == logdir.KindLogStarts && r.Seen.NeedsNewLogStarts() {
+			continue // see planLostLogStarts
+		}
 		if offset := r.CheckpointAfter(kind); offset != r.Seen.Checkpointed(kind) {
 			edits = append(edits, statefile.CheckpointEntry{Topic: r.Seen.Topic, Partition: r.Seen.Partition, Offset: offset})
 		}

@@ -33,6 +33,8 @@ type Result struct {
 	// SkipsErrors means that the log dir's own errors aren't fixed, because the operator has selected only some
 	// partitions.
 	SkipsErrors bool
+	// SkipsLogStarts means that a selected partition therefore gets no entry in a lost log-start-offset-checkpoint.
+	SkipsLogStarts bool
 }
 
 // Plan plans the repair of a log dir's files outside its partitions, and corrects the owners of all its files.
@@ -41,7 +43,8 @@ func Plan(d *facts.LogDir, in Inputs) Result {
 	work := planOwner(d, faults, in)
 	if !in.Cluster.Store.SelectsAllOf(d.Evidence.Listing) {
 		hasError := slices.ContainsFunc(faults, func(f *finding.Finding) bool { return f.Severity == finding.Error })
-		return Result{Work: work, SkipsErrors: hasError || hasLostLogStarts(d, in.Partitions)}
+		skipsLogStarts := lacksLogStarts(d, in.Partitions)
+		return Result{Work: work, SkipsErrors: hasError || skipsLogStarts, SkipsLogStarts: skipsLogStarts}
 	}
 	work.Add(planLostLogStarts(d, in.Partitions, in.Manual.Commands))
 	for _, f := range faults {

@@ -48,7 +48,11 @@ func Undelete(ctx context.Context, l *rewrite.Log, isTiered bool) (Result, error
 	if r.DirectoryMissing() {
 		first = firstInBackups(l.Partition)
 	}
-	if r.LogStart <= first {
+	start := r.LogStart
+	if r.LostStart != nil { // the other replicas prove it
+		start = r.LostStart.Offset
+	}
+	if start <= first {
 		return pl.out, nil
 	}
 	// A tiered log needs an entry, because it would otherwise start in remote segments that Kafka has deleted. So does a
@@ -57,7 +61,7 @@ func Undelete(ctx context.Context, l *rewrite.Log, isTiered bool) (Result, error
 	if isTiered || r.DirectoryMissing() {
 		pl.out.LoweredLogStart = &first
 	}
-	description := fmt.Sprintf("lower the log start from %d to %d, so that consumers can read the deleted records again", r.LogStart, first)
+	description := fmt.Sprintf("lower the log start from %d to %d, so that consumers can read the deleted records again", start, first)
 	pl.out.Steps = append(pl.out.Steps, &planned.Step{Kind: planned.WriteCheckpoint, Text: description})
 
 	own := leaderepoch.History(r.Listing.ValidEpochs())
