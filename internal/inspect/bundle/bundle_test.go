@@ -58,7 +58,7 @@ func TestRedactedNames(t *testing.T) {
 		}
 	}
 	members, _ := makeBundle(t, root, Options{RedactNames: true})
-	topic := (&namer{key: testKey}).hashed("topic", "payroll.berlin")
+	topic := (&namer{hasher: testKey.Hasher()}).hashed("topic", "payroll.berlin")
 	for _, want := range []string{"headers/" + topic + "-0/00000000000000000000.log.ndjson", "headers/__consumer_offsets-0/00000000000000000000.log.ndjson"} {
 		if _, ok := members[want]; !ok {
 			t.Errorf("no member %s", want)
