@@ -59,7 +59,8 @@ spec:
           containers:
             - name: kafsck
               image: registry.example.com/kafsck:latest
-              args: [scrub, --format, json, --state, /state, --rate-limit, 50MB/s, --workers, "1", /data-0/kafka-log0]
+              # Old data is verified again after the period --every. The rate must suffice for a day's writes too.
+              args: [scrub, --format, json, --state, /state, --every, 28d, --rate-limit, 50MB/s, --workers, "1", /data-0/kafka-log0]
               resources:
                 requests: {cpu: 200m, memory: 128Mi}
                 limits: {memory: 512Mi}

@@ -114,7 +114,7 @@ func TestRepairAsThePodsUser(t *testing.T) {
 			run(t, dir, "sh", "-ec", `
 				chmod 755 . ..; mkdir -p pod "$LOGDIR"; cp -a "$0/." "$LOGDIR"; cp "$1" .
 				chown -R "$USER_ID:$GROUP_ID" volume; chown "0:$GROUP_ID" volume pod; chmod 2775 volume pod`,
-				filepath.Join(cluster(t), "n2"), filepath.Join(env, "bin", "kafsck"))
+				damagedBroker(t), filepath.Join(env, "bin", "kafsck"))
 
 			steps := commandsOf(t, "3.") + commandsOf(t, "4.") + commandsOf(t, "5.")
 			if isRootOfVolume := layout.logDir == "volume"; isRootOfVolume {
@@ -176,4 +176,14 @@ func TestRescuePodHasTheBrokersVolume(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, pod)
 		}
 	}
+}
+
+// damagedBroker returns a log dir with a flipped bit.
+func damagedBroker(t *testing.T) string {
+	dir := filepath.Join(healthyCluster(t), "n2")
+	log := filepath.Join(dir, replicated+".log")
+	data := []byte(read(t, log))
+	data[3000] ^= 2
+	write(t, log, data)
+	return dir
 }

@@ -1,14 +1,5 @@
 //go:build recipes
 
-// Package recipes tests everything in docs/recipes: the systemd timer, the
-// Kubernetes jobs, the Ansible playbook, the SQL, the alert rules and the
-// dashboard; and the commands of docs/kubernetes.md.
-//
-//	go test -tags recipes -timeout 0 ./internal/dev/recipes
-//
-// It needs Python 3 with venv, Java, Maven and systemd-analyze. Other tools are installed
-// into a temporary virtual environment, or into the one that $KAFSCK_RECIPES names,
-// which is kept.
 package recipes
 
 import (
@@ -63,8 +54,15 @@ var (
 		return dir, nil
 	})
 	promtoolBuilt = make(chan error, 1)
-	temporary     string // the environment, if it is removed at the end
+	promtoolError = sync.OnceValue(func() error { return <-promtoolBuilt })
 )
+
+func requirePromtool(t *testing.T) {
+	t.Helper()
+	_, err := environment()
+	must(t, err)
+	must(t, promtoolError())
+}
 
 // setUp runs a command, and tries again if it fails: package registries are
 // unavailable at times.
@@ -79,25 +77,6 @@ func setUp(command ...string) error {
 		}
 		time.Sleep(wait)
 	}
-}
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	_ = os.RemoveAll(temporary)
-	os.Exit(code)
-}
-
-func recipe(name string) string {
-	return filepath.Join(fixture.Root(), "..", "docs", "recipes", name)
-}
-
-func read(t *testing.T, path string) string {
-	t.Helper()
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
 }
 
 // run runs a command with the tools on its path, in dir, and returns its output.
@@ -124,19 +103,6 @@ func output(t *testing.T, dir string, command ...string) string {
 		t.Fatalf("%v: %v\n%s%s", command, err, out, stderr.Bytes())
 	}
 	return string(out)
-}
-
-// cluster returns three log dirs, one of them with a flipped bit.
-func cluster(t *testing.T) string {
-	t.Helper()
-	dir := filepath.Join(fixture.State(t, "kraft", "a/clean"), "a", "clean")
-	log := filepath.Join(dir, "n2", "three-0", "00000000000000000125.log")
-	data := []byte(read(t, log))
-	data[3000] ^= 2
-	if err := os.WriteFile(log, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return dir
 }
 
 func TestTimer(t *testing.T) {
@@ -173,8 +139,8 @@ func TestTimer(t *testing.T) {
 
 	// The command that it starts works with the settings from the package.
 	start := regexp.MustCompile(`(?m)^ExecStart=(.*)$`).FindStringSubmatch(unit)[1]
-	settings := strings.ReplaceAll(read(t, recipe("kafsck.default")), "#LOG_DIRS=/var/lib/kafka/data1 /var/lib/kafka/data2", "LOG_DIRS='"+filepath.Join(cluster(t), "n1")+"'")
-	script := "RATE_LIMIT=50MB/s\n" + settings + "\n" + strings.ReplaceAll(start, "%S", dir)
+	settings := strings.ReplaceAll(read(t, recipe("kafsck.default")), "#LOG_DIRS=/var/lib/kafka/data1 /var/lib/kafka/data2", "LOG_DIRS='"+filepath.Join(healthyCluster(t), "n1")+"'")
+	script := "RATE_LIMIT=50MB/s EVERY=28d\n" + settings + "\n" + strings.ReplaceAll(start, "%S", dir)
 	if out := run(t, dir, "sh", "-ec", script); !strings.HasPrefix(out, "this run verified ") {
 		t.Error(out)
 	}
@@ -184,26 +150,22 @@ func TestKubernetes(t *testing.T) {
 	run(t, t.TempDir(), "kubernetes-validate", "--strict", recipe("cronjob.yaml"))
 }
 
-// Runs the playbook and the SQL on a cluster of three brokers. One broker has a
-// damaged log.
+// Runs the playbook on a cluster of three brokers, first without a fault, then with a wrong index, and then with a damaged log.
+// The SQL gets the last results.
 func TestPlaybookAndQuestions(t *testing.T) {
-	dir, brokers := t.TempDir(), cluster(t)
+	dir, cluster := t.TempDir(), healthyCluster(t)
 	env, err := environment()
 	if err != nil {
 		t.Fatal(err)
 	}
 	inventory := "[all:vars]\nansible_python_interpreter=" + filepath.Join(env, "bin", "python") + "\n[brokers]\n"
-	for _, n := range []string{"n1", "n2", "n3"} {
-		inventory += fmt.Sprintf("%s ansible_connection=local log_dirs='[\"%s\"]' state_dir=%s\n", n, filepath.Join(brokers, n), filepath.Join(dir, "state-"+n))
+	for _, n := range brokers {
+		inventory += fmt.Sprintf("%s ansible_connection=local log_dirs='[\"%s\"]' state_dir=%s\n", n, filepath.Join(cluster, n), filepath.Join(dir, "state-"+n))
 	}
 	if err := os.WriteFile(filepath.Join(dir, "inventory"), []byte(inventory), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// A normal run checks a day's share; here it must check everything.
-	book := strings.ReplaceAll(read(t, recipe("playbook.yaml")), "'--quiet',", "'--quiet', '--bytes', '1GB',")
-	if err := os.WriteFile(filepath.Join(dir, "playbook.yaml"), []byte(book), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	write(t, filepath.Join(dir, "playbook.yaml"), []byte(read(t, recipe("playbook.yaml")))) // the results go beside it
 	play := "ansible-playbook -i inventory playbook.yaml -e kafsck_binary=" + filepath.Join(env, "bin", "kafsck") + " -e bin_dir=" + dir
 	if os.Getuid() == 0 {
 		// As on a fresh host: the broker's user has no home, and may create nothing.
@@ -212,8 +174,16 @@ func TestPlaybookAndQuestions(t *testing.T) {
 	} else {
 		play += " -e as_kafka=false"
 	}
-	out := run(t, dir, "sh", "-c", play+" || [ $? = 2 ]")
-	if !strings.Contains(out, `"msg": "three-0"`) {
+	run(t, dir, "sh", "-c", play)
+	const requireFailure = "; [ $? = 2 ]"
+	segment := filepath.Join(cluster, "n2", replicated)
+	writeAgain(t, cluster)
+	flipBit(t, segment+".timeindex")
+	if out := run(t, dir, "sh", "-c", play+requireFailure); !strings.Contains(out, "scrub exited with 3; n2.ndjson") {
+		t.Errorf("the playbook doesn't name the broker:\n%s", out)
+	}
+	flipBit(t, segment+".log") // a segment with an error is read again
+	if out := run(t, dir, "sh", "-c", play+requireFailure); !strings.Contains(out, `"msg": "three-0"`) {
 		t.Errorf("the playbook doesn't name the partition:\n%s", out)
 	}
 
@@ -256,12 +226,7 @@ print(sorted(m.name for m in f(open(sys.argv[1]).read())))`
 
 // The rules fire as documented, and the dashboard only uses existing metrics.
 func TestPrometheus(t *testing.T) {
-	if _, err := environment(); err != nil {
-		t.Fatal(err)
-	}
-	if err := <-promtoolBuilt; err != nil {
-		t.Fatal(err)
-	}
+	requirePromtool(t)
 	run(t, recipe(""), "promtool", "check", "rules", "--lint-fatal", "alerts.yaml")
 	run(t, recipe(""), "promtool", "test", "rules", "alerts_test.yaml")
 	var board struct {
@@ -273,7 +238,7 @@ func TestPrometheus(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	run(t, dir, "kafsck", "scrub", "--state", filepath.Join(dir, "state"), filepath.Join(cluster(t), "n1"))
+	run(t, dir, "kafsck", "scrub", "--state", filepath.Join(dir, "state"), filepath.Join(healthyCluster(t), "n1"))
 	metrics := read(t, filepath.Join(dir, "state", "kafsck.prom"))
 	asked := 0
 	for _, p := range board.Panels {

@@ -242,29 +242,30 @@ func TestARebuildShowsInTheNextRun(t *testing.T) {
 	}
 }
 
-func TestASegmentThatWasActiveGetsItsIndexCheckWhenItIsDue(t *testing.T) {
+func TestASegmentThatWasActiveGetsItsIndexCheckWhenItCloses(t *testing.T) {
 	g := generate(t, 1, batchtest.Plain())
 	g.breakIndex(closedSegments)
 	if r := g.scrubDue(); r.Outcome != outcome.Fine {
 		t.Errorf("while it is active: %q", r.errors)
 	}
 	g.must(os.WriteFile(filepath.Join(g.dir, g.partition.Dir(), batchtest.FileName(g.partition.NextOffset(), ".log")), nil, 0o644))
-	if r := g.scrubDue(); slices.Contains(r.verified, g.file(closedSegments, ".log")) {
-		t.Error("a roll has made it due")
+	// The only log that fits is the new, empty one.
+	if r := g.scrub(Options{Every: week, Bytes: 1}, logdir.FSOptions{}); r.BytesNever != int64(len(g.read(g.file(closedSegments, ".log")))) {
+		t.Errorf("it counts as verified without its indexes: %+v", r.Summary)
 	}
-	if r := g.scrubAll(); r.OpenIndexErrors != 1 {
-		t.Errorf("when it is due: %+v, %q", r.Summary, r.errors)
+	if r := g.scrub(Options{Every: week}, logdir.FSOptions{}); r.OpenIndexErrors != 1 || r.BytesNever != 0 {
+		t.Errorf("when it has closed: %+v, %q", r.Summary, r.errors)
 	}
 }
 
-// Earlier releases wrote records without Indexes. Package compat opens their real files.
+// Earlier releases wrote records without Indexes and Next. Package compat opens their real files.
 func TestRecordsWithoutAnIndexCheckKeepTheirTurn(t *testing.T) {
 	g := generate(t, 1, batchtest.Plain())
 	g.scrubAll()
 	s, _, err := openState(g.state, nil, time.Now())
 	g.must(err)
 	for _, r := range s.records {
-		r.Indexes = 0
+		r.Indexes, r.Next = 0, 0
 	}
 	g.must(s.save(), s.dir.Close())
 	g.breakIndex(1)

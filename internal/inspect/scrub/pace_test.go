@@ -41,7 +41,7 @@ func TestPace(t *testing.T) {
 				b.append(1)
 			}
 			for day, age := range daily(t, b, t.TempDir(), 10) {
-				if day > 7 && age > week+24*time.Hour {
+				if day > 7 && age > week {
 					t.Fatalf("%d segments, day %d: %v", segments, day, age)
 				}
 			}
@@ -49,16 +49,16 @@ func TestPace(t *testing.T) {
 	}
 }
 
-// Old data is verified in time although more new data is written than a run reads, and
-// the pass ends.
-func TestNewDataWaits(t *testing.T) {
+// Old data is verified in time although more new data is written than the share of a run, and
+// a pass ends.
+func TestOldDataIsVerifiedBesideNewData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, state := newBroker(t, 1), t.TempDir()
 		old := []string{"old-0/00000000000000000000.log", "old-1/00000000000000000000.log"}
 		for _, name := range old {
 			b.write(name, b.read(b.log(0)))
 		}
-		for day := range 16 {
+		for day := range 18 {
 			time.Sleep(24 * time.Hour)
 			b.clock = time.Now()
 			for range 5 {
@@ -73,11 +73,11 @@ func TestNewDataWaits(t *testing.T) {
 				continue
 			}
 			records, _ := load(t, b.read(filepath.Join(state, stateFile)))
-			if records[""].Runs.Passed == 0 {
+			if isSecondPassOver := day > 15; isSecondPassOver && records[""].Runs.Passed == 0 { // the first misses data
 				t.Fatalf("day %d: no pass has ended", day)
 			}
 			for _, name := range old {
-				if r := records[filepath.Join(b.dir, name)]; r == nil || time.Since(time.UnixMilli(r.Verified)) > week+48*time.Hour {
+				if r := records[filepath.Join(b.dir, name)]; r == nil || time.Since(time.UnixMilli(r.Verified)) > week {
 					t.Fatalf("day %d: %s: %+v", day, name, r)
 				}
 			}

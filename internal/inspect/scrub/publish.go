@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"maps"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/clock"
@@ -15,26 +12,6 @@ import (
 )
 
 // This file writes the two outputs: Prometheus metrics and a digest.
-
-// forgetDeletedLogs drops the records of logs that no longer exist in the listed log dirs.
-// Those of other log dirs, such as one on a disk that isn't mounted now, are kept.
-func (s *scrub) forgetDeletedLogs() {
-	present := map[string]bool{}
-	for _, p := range s.partitions {
-		for _, l := range p.logs {
-			present[l.key] = true
-		}
-	}
-	for _, d := range s.dirs {
-		dir, err := filepath.Abs(d.Path)
-		if err != nil {
-			continue
-		}
-		maps.DeleteFunc(s.state.records, func(path string, _ *record) bool {
-			return strings.HasPrefix(path, dir+string(filepath.Separator)) && !present[path]
-		})
-	}
-}
 
 // publish writes the metrics and the digest.
 func (s *scrub) publish(ctx context.Context) error {
@@ -51,7 +28,6 @@ func (s *scrub) publish(ctx context.Context) error {
 
 // age returns the age label of the metric kafsck_verified_bytes.
 func age(since time.Duration) string {
-	const day = 24 * time.Hour
 	switch {
 	case since < day:
 		return "1d"
@@ -68,39 +44,50 @@ func age(since time.Duration) string {
 func (s *scrub) metrics() []byte {
 	verified := map[string]int64{}
 	errors := s.lostErrors
-	var indexErrors, warnings, total int64
-	for _, p := range s.partitions {
-		for _, l := range p.logs {
-			verifiedBytes := int64(0)
-			if l.record != nil {
-				errors += l.record.Errors
-				indexErrors += l.record.IndexErrors
-				warnings += l.record.Warnings
-				if wasReadable := l.record.Verified > 0; wasReadable {
-					verifiedBytes = min(l.Size, l.record.Size) // the log may have grown since it was read
-					verified[age(s.store.Now().Sub(time.UnixMilli(l.record.Verified)))] += verifiedBytes
-				}
-			}
-			total += l.Size
-			verified["never"] += l.Size - verifiedBytes
+	var indexErrors, warnings, total, behind, overdue int64
+	for _, l := range s.logs {
+		if l.record != nil {
+			errors += l.record.Errors
+			indexErrors += l.record.IndexErrors
+			warnings += l.record.Warnings
+			verified[age(s.store.Now().Sub(time.UnixMilli(l.record.Verified)))] += l.verifiedBytes()
+		}
+		total += l.Size
+		unverified := l.Size - l.verifiedBytes()
+		verified["never"] += unverified
+		if l.isNew && !l.outdated {
+			behind += unverified
+		}
+		if s.now.Sub(time.UnixMilli(s.waitsSince(l))) > s.options.Every {
+			overdue += l.Size
 		}
 	}
 	s.summary.OpenErrors = errors
 	s.summary.OpenIndexErrors = indexErrors
 	s.summary.BytesTotal = total
 	s.summary.BytesNever = verified["never"]
+	s.summary.BytesBehind = behind
 	var out bytes.Buffer
-	family := func(name, help string) { fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name) }
-	family("kafsck_findings", "Open findings in the logs and indexes that were verified.")
+	family := func(name, kind, help string) {
+		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, kind)
+	}
+	single := func(name, kind string, value int64, help string) {
+		family(name, kind, help)
+		fmt.Fprintf(&out, "%s %d\n", name, value)
+	}
+	family("kafsck_findings", "gauge", "Open findings in the logs and indexes that were verified.")
 	fmt.Fprintf(&out, "kafsck_findings{severity=\"error\"} %d\nkafsck_findings{severity=\"warning\"} %d\n", errors, warnings)
-	family("kafsck_verified_bytes", "Bytes of logs by the age of their last verification.")
+	family("kafsck_verified_bytes", "gauge", "Bytes of logs by the age of their last verification.")
 	for _, age := range []string{"1d", "7d", "28d", "older", "never"} {
 		fmt.Fprintf(&out, "kafsck_verified_bytes{age=%q} %d\n", age, verified[age])
 	}
-	family("kafsck_scrub_last_pass_timestamp_seconds", "When all data had been verified, 0 before the first pass ends.")
-	fmt.Fprintf(&out, "kafsck_scrub_last_pass_timestamp_seconds %d\n", s.state.runs.Passed/1000)
-	family("kafsck_scrub_last_run_timestamp_seconds", "When the last run began.")
-	fmt.Fprintf(&out, "kafsck_scrub_last_run_timestamp_seconds %d\n", s.now.Unix())
+	runs := s.state.runs
+	single("kafsck_scrub_behind_bytes", "gauge", behind, "Bytes of new data that the last run did not get to.")
+	single("kafsck_scrub_overdue_bytes", "gauge", overdue, "Bytes of logs that have waited for a verification for longer than the period.")
+	single("kafsck_scrub_deleted_unverified_bytes_total", "counter", runs.DeletedUnverified, "Bytes that a run had listed, and that were deleted unverified.")
+	single("kafsck_scrub_last_pass_timestamp_seconds", "gauge", runs.Passed/1000, "When all data had been verified, 0 before the first complete pass.")
+	single("kafsck_scrub_last_run_timestamp_seconds", "gauge", s.now.Unix(), "When the last run began.")
+	single("kafsck_scrub_last_run_duration_seconds", "gauge", int64(s.sinceStart.Elapsed().Seconds()), "How long the last run took, or has taken so far.")
 	return out.Bytes()
 }
 

@@ -180,8 +180,7 @@ func TestDigestIsThatOfTheFiles(t *testing.T) {
 	}
 }
 
-// The log that was unverified for longest comes first, and a log isn't read again
-// before it is due.
+// The newest log comes first, and a log isn't read again before it is due.
 func TestOrder(t *testing.T) {
 	b := newBroker(t, 1)
 	for range 5 {
@@ -194,6 +193,7 @@ func TestOrder(t *testing.T) {
 		_, files := run(t, b.dir, state, Options{Every: time.Hour, Bytes: 1})
 		order = append(order, files...)
 	}
+	slices.Reverse(order)
 	if !slices.IsSorted(order) || len(order) != 6 {
 		t.Error(order)
 	}
@@ -248,7 +248,7 @@ func TestDamagedState(t *testing.T) {
 
 func load(t *testing.T, data []byte) (records map[string]*record, damaged int) {
 	t.Helper()
-	s := &state{records: map[string]*record{}, runs: &runs{}}
+	s := newState(nil)
 	damaged, err := s.load(data, time.Now().UnixMilli())
 	if err != nil {
 		t.Fatal(err)

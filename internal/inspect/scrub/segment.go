@@ -42,6 +42,7 @@ func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 		return ctx.Err()
 	}
 	if logdir.IsDeletedByBroker(err) || errors.Is(err, checks.ErrOutdated) {
+		l.outdated = true
 		return nil // what has taken its place is due in the next run
 	}
 	if err != nil { // the disk may be failing; findings reads the file again and reports the details
@@ -62,7 +63,7 @@ func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 	}
 	r.result.Read = s.store.Now().UnixMilli() // damaged and growing logs take turns in the order of this time
 	l.record = r.result
-	l.grown = false
+	l.grown, l.isNew = false, false
 	if err := s.state.appendRecord(l.record); err != nil {
 		return err
 	}
@@ -107,7 +108,7 @@ func (r *reading) inView(ctx context.Context, now logdir.Viewed) error {
 		r.begin()
 	}
 	r.listing = listing
-	checksIndexes := r.fromStart && !r.isActive() && next >= 0
+	checksIndexes := !r.isActive() && next >= 0
 	if err := r.read(ctx, &segment, checksIndexes); err != nil || len(r.ofLog)+len(r.ofIndexes) == 0 {
 		return err
 	}

@@ -90,38 +90,62 @@ func stampOf(segment *logdir.Segment) indexStamp {
 	return indexStamp(hash.Sum64() | 1)
 }
 
-// runs has the times of all runs, in milliseconds; 0 means never. A pass ends when all
-// data that existed when it began has been verified.
+// waiting is what scrub.state holds about a log that a run has listed, but left unverified.
+type waiting struct {
+	Path string `json:"Waiting"` // absolute
+	// Size, Modified and Active are as in a record, but describe the file when it was listed.
+	Size     int64 `json:"Size"`
+	Modified int64 `json:"Modified"`
+	Active   bool  `json:"Active,omitempty"`
+	// Unverified is the number of its bytes that don't count as verified.
+	Unverified int64 `json:"Unverified"`
+	// New and Outdated are the fields isNew and outdated of the log.
+	New      bool `json:"New,omitempty"`
+	Outdated bool `json:"Outdated,omitempty"`
+}
+
+// runs is what scrub.state holds about all runs. Times are in milliseconds, and 0 means never. A pass ends when all
+// data that existed when it began has been verified or deleted.
 type runs struct {
-	Last   int64 `json:"Last"`   // when the last run began
-	Began  int64 `json:"Began"`  // when the current pass began
-	Passed int64 `json:"Passed"` // when the last complete pass ended
+	Last   int64 `json:"Last"`          // when the last run began
+	Gap    int64 `json:"Gap,omitempty"` // the time between the last two runs
+	Began  int64 `json:"Began"`         // when the current pass began
+	Passed int64 `json:"Passed"`        // when the last complete pass ended
+	// Missed means that data was deleted unverified during the current pass, and DeletedUnverified counts such bytes of all passes.
+	Missed            bool  `json:"Missed,omitempty"`
+	DeletedUnverified int64 `json:"DeletedUnverified,omitempty"`
+	// Listed has the log dirs of the last listing. Each of their logs was either verified or waiting then.
+	Listed []string `json:"Listed,omitempty"`
 }
 
 // state is the result of all runs so far. The file is a journal with a line for each
 // record: the CRC-32C of the record in 8 hexadecimal digits, a space, and the record
-// in JSON. If a path has several records, the last one is valid.
+// in JSON. If a path has several records, the last one is valid. A waiting log has a line
+// of the same form, which is valid until a record of that log follows.
 type state struct {
 	dir     *place.Dir
 	records map[string]*record
+	waiting map[string]*waiting
 	runs    *runs
 	size    int64 // of the file
 }
 
+func newState(dir *place.Dir) *state {
+	return &state{dir: dir, records: map[string]*record{}, waiting: map[string]*waiting{}, runs: &runs{}}
+}
+
 // openState opens the state directory. It fails if another run has it open, or if it overlaps sources, the paths to be
-// verified. damaged is the number of records that were dropped because their lines are corrupt.
+// verified. damaged is the number of records that were dropped because their lines are corrupt. Call save before
+// appendRecord, because a crash may have left the last line incomplete.
 func openState(path string, sources []string, now time.Time) (_ *state, damaged int, err error) {
 	dir, err := place.OpenState(path, sources...)
 	if err != nil {
 		return nil, 0, err
 	}
-	s := &state{dir: dir, records: map[string]*record{}, runs: &runs{}}
+	s := newState(dir)
 	data, err := limit.ScrubState.ReadFile(dir.Path(stateFile)) // fails if the file is too large
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		damaged, err = s.load(data, now.UnixMilli())
-	}
-	if err == nil {
-		err = s.save() // removes a last line that a crash has left incomplete
 	}
 	if err != nil {
 		return nil, 0, errors.Join(err, dir.Close())
@@ -140,6 +164,13 @@ func (s *state) load(data []byte, now int64) (damaged int, err error) {
 			return 0, fmt.Errorf("%s: a scrub state of version %d: this kafsck reads version %d", s.dir.Path(stateFile), r.Version, stateVersion)
 		case !valid:
 			damaged++
+		case r.Path == "" && r.Runs == nil:
+			var w waiting
+			if json.Unmarshal(entry[sumLength:], &w) != nil {
+				damaged++
+				continue
+			}
+			s.waiting[w.Path] = &w
 		default:
 			if max(r.Verified, r.Read) > now { // a time in the future can't be trusted, so verify the log again
 				r.Verified = 0
@@ -150,11 +181,16 @@ func (s *state) load(data []byte, now int64) (damaged int, err error) {
 			if r.Runs != nil && r.Runs.Last <= now {
 				s.runs = r.Runs
 			}
-			s.records[r.Path] = &r
+			s.put(&r)
 		}
 	}
 	s.records[""] = &record{Runs: s.runs, Version: stateVersion}
 	return damaged, nil
+}
+
+func (s *state) put(r *record) {
+	s.records[r.Path] = r
+	delete(s.waiting, r.Path)
 }
 
 // sumLength is the length of the checksum before a record, with the space.
@@ -164,15 +200,27 @@ func sum(data []byte) string {
 	return fmt.Sprintf("%08x ", crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-func (r *record) line() ([]byte, error) {
-	data, err := json.Marshal(r)
+func lineOf[E record | waiting](entry *E) ([]byte, error) {
+	data, err := json.Marshal(entry)
 	return append([]byte(sum(data)), append(data, '\n')...), err
+}
+
+// linesOf returns the lines of some entries, sorted by their paths.
+func linesOf[E record | waiting](entries map[string]*E) (lines []byte, err error) {
+	for _, path := range slices.Sorted(maps.Keys(entries)) {
+		line, err := lineOf(entries[path])
+		if err != nil {
+			return nil, err
+		}
+		lines = append(lines, line...)
+	}
+	return lines, nil
 }
 
 // appendRecord appends a record to the journal. If the next run couldn't read so large a file, it rewrites the journal instead.
 func (s *state) appendRecord(r *record) error {
-	s.records[r.Path] = r
-	line, err := r.line()
+	s.put(r)
+	line, err := lineOf(r)
 	s.size += int64(len(line))
 	if limit.ScrubState.Check(s.size) != nil {
 		return s.save()
@@ -182,14 +230,12 @@ func (s *state) appendRecord(r *record) error {
 
 // save rewrites the journal, without replaced records.
 func (s *state) save() error {
-	var data []byte
-	for _, path := range slices.Sorted(maps.Keys(s.records)) {
-		line, err := s.records[path].line()
-		if err != nil {
-			return err
-		}
-		data = append(data, line...)
+	records, recordsErr := linesOf(s.records)
+	waiting, waitingErr := linesOf(s.waiting)
+	if err := errors.Join(recordsErr, waitingErr); err != nil {
+		return err
 	}
+	data := slices.Concat(records, waiting)
 	s.size = int64(len(data))
 	if err := limit.ScrubState.Check(s.size); err != nil {
 		return fmt.Errorf("%s: %w; scrub each log dir with its own --state", s.dir.Path(stateFile), err)

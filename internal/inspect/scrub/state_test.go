@@ -12,11 +12,11 @@ import (
 
 func TestRunInTheFutureIsForgotten(t *testing.T) {
 	for age, wantKept := range map[time.Duration]bool{time.Hour: true, -time.Hour: false} {
-		line, err := (&record{Runs: &runs{Last: time.Now().Add(-age).UnixMilli()}}).line()
+		line, err := lineOf(&record{Runs: &runs{Last: time.Now().Add(-age).UnixMilli()}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &state{records: map[string]*record{}, runs: &runs{}}
+		s := newState(nil)
 		if _, err := s.load(line, time.Now().UnixMilli()); err != nil {
 			t.Fatal(err)
 		}
@@ -28,11 +28,11 @@ func TestRunInTheFutureIsForgotten(t *testing.T) {
 
 // Logs take turns by the time of their last read, so one with a time in the future would always come last.
 func TestReadInTheFutureIsForgotten(t *testing.T) {
-	line, err := (&record{Path: "log", Read: time.Now().Add(time.Hour).UnixMilli()}).line()
+	line, err := lineOf(&record{Path: "log", Read: time.Now().Add(time.Hour).UnixMilli()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &state{records: map[string]*record{}, runs: &runs{}}
+	s := newState(nil)
 	if _, err := s.load(line, time.Now().UnixMilli()); err != nil || s.records["log"].Read != 0 {
 		t.Errorf("%+v, %v", s.records["log"], err)
 	}

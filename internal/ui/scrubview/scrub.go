@@ -1,6 +1,8 @@
 package scrubview
 
 import (
+	"strings"
+
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts/remote"
 	"github.com/kafsck/kafsck/internal/inspect/scrub"
@@ -34,12 +36,25 @@ func Scrub(p *ui.Printer, from *store.Store, s *scrub.Summary, state string) {
 		}, [][]string{{
 			text.Int(s.Segments), text.Int(s.Bytes), text.Int(s.OpenErrors), text.Int(s.BytesTotal), text.Int(s.BytesNever),
 		}})
-		p.NoteBelowTable(ui.AsSentence(scrubProgress(s), ". ") + scrubVerdict(s))
+		p.NoteBelowTable(ui.AsSentence(scrubProgress(s), ". ") + strings.Join(append(shortfalls(s), scrubVerdict(s)), " "))
 	default:
 		p.Fit("%s", scrubProgress(s))
-		p.Fit("%s", scrubVerdict(s))
+		for _, sentence := range append(shortfalls(s), scrubVerdict(s)) {
+			p.Fit("%s", sentence)
+		}
 		p.Next(s.Next(from, p.Faults(), state))
 	}
+}
+
+// shortfalls returns a sentence for each sign that the runs don't keep up with the broker.
+func shortfalls(s *scrub.Summary) (sentences []string) {
+	if s.BytesDeletedUnverified > 0 {
+		sentences = append(sentences, "Since the last run, the broker has deleted "+text.Size(s.BytesDeletedUnverified)+" that scrub had not verified yet.")
+	}
+	if s.BytesBehind > 0 && s.Outcome != outcome.Interrupted {
+		sentences = append(sentences, "This run had no room for "+text.Size(s.BytesBehind)+" of new data. If that happens every day, raise --bytes, --for or --rate-limit.")
+	}
+	return sentences
 }
 
 // scrubVerdict says whether the data that this run and earlier runs have verified is intact.
