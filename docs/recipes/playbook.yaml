@@ -7,6 +7,7 @@
 # Leave out kafsck_binary if kafsck is installed here and on the brokers. Set kafka_user
 # if the broker's user isn't kafka.
 # If the log dirs aren't /var/lib/kafka/data, list them in log_dirs in the inventory.
+# Set scrub_every and scrub_rate_limit to change the period and the rate of the scrub.
 - name: Verify a part of the logs
   hosts: brokers
   gather_facts: false
@@ -17,6 +18,7 @@
     as_broker: "{{ ['runuser', '-u', broker_user, '--'] if broker_user else [] }}"
     program: "{{ bin_dir | default('/usr/local/bin') + '/kafsck' if kafsck_binary is defined else 'kafsck' }}"
     data: "{{ log_dirs | default(['/var/lib/kafka/data']) }}"
+    pace: [--every, "{{ scrub_every | default('28d') }}", --rate-limit, "{{ scrub_rate_limit | default('50MB/s') }}"]
     state: "{{ state_dir | default('/var/lib/kafsck') }}"
     results: "{{ results_dir | default(playbook_dir + '/results') }}"
   tasks:
@@ -36,7 +38,7 @@
 
     - name: Scrub
       ansible.builtin.command:
-        argv: "{{ as_broker + [program, 'scrub', '--format', 'json', '--quiet', '--rate-limit', '50MB/s', '--state', state] + data }}"
+        argv: "{{ as_broker + [program, 'scrub', '--format', 'json', '--quiet', '--state', state] + pace + data }}"
       register: scrub
       async: 86400
       poll: 10
@@ -81,3 +83,13 @@
       ansible.builtin.assert:
         that: compare.rc == 0
         fail_msg: "{{ compare.stdout_lines | map('from_json') | selectattr('odd', 'defined') | selectattr('odd') | map(attribute='partition') | join(', ') or compare.stderr }}"
+
+# The digests don't show a wrong index, or a file that could not be read. This comes last, so that all replicas are compared first.
+- name: Report the scrubs
+  hosts: brokers
+  gather_facts: false
+  tasks:
+    - name: Fail where a scrub has found a problem
+      ansible.builtin.assert:
+        that: scrub.rc == 0
+        fail_msg: "scrub exited with {{ scrub.rc }}; {{ inventory_hostname }}.ndjson in the results has its findings. {{ scrub.stderr }}"
