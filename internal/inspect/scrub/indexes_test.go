@@ -277,6 +277,21 @@ func TestRecordsWithoutAnIndexCheckKeepTheirTurn(t *testing.T) {
 	}
 }
 
+// One release only read the appended part of a segment that had grown and closed, and recorded Next without Indexes.
+func TestRecordsThatMissedTheirIndexCheckAreDue(t *testing.T) {
+	g := generate(t, 1, batchtest.Plain())
+	g.scrubAll()
+	s, _, err := openState(g.state, nil, time.Now())
+	g.must(err)
+	s.records[g.file(1, ".log")].Indexes = 0
+	s.runs.Listed = nil
+	g.must(s.save(), s.dir.Close())
+	g.breakIndex(1)
+	if r := g.scrubDue(); r.Segments != 1 || r.OpenIndexErrors != 1 {
+		t.Errorf("%+v", r.Summary)
+	}
+}
+
 // countedFile adds what is read from a file to a total.
 type countedFile struct {
 	logdir.Opened
