@@ -59,7 +59,7 @@ spec:
           containers:
             - name: kafsck
               image: registry.example.com/kafsck:latest
-              # Old data is verified again after the period --every. The rate must suffice for a day's writes too.
+              # Old data is verified again within the period --every. The rate must suffice for a day's writes too.
               args: [scrub, --format, json, --state, /state, --every, 28d, --rate-limit, 50MB/s, --workers, "1", /data-0/kafka-log0]
               resources:
                 requests: {cpu: 200m, memory: 128Mi}
