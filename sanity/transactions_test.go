@@ -79,6 +79,7 @@ func TestStableOffsetOfAnAbort(t *testing.T) {
 	expect(t, "that producer is below the log start", "B'A-", "!"+wrong, abortEntry("0.txnindex", 1, 2, 3), logStartAt(1))
 	expect(t, "too low", "A-", wrong, abortEntry("0.txnindex", 0, 1, 0))
 	expect(t, "a snapshot shows the expired head", "p|A-", wrong, expiredHead, abortEntry("1.txnindex", 1, 2, 0))
+	expect(t, "that head may have had a ghost", "p|A-", "!"+wrong, expiredHead, compactedTopic, abortEntry("1.txnindex", 1, 2, 0))
 	expect(t, "nothing shows it", "B'|A-", "!"+wrong, expiredHead, lacking("1.snapshot"))
 	expect(t, "the log shows one without a snapshot", "p|B'A-", wrong, expiredHead, lacking("1.snapshot"), abortEntry("1.txnindex", 2, 3, 4))
 	expect(t, "the snapshot has a finished producer", "*|B'-'", noAlarm+"|!transaction-open", expiredHead, logStartAt(1))

@@ -77,6 +77,9 @@ type Abort struct {
 	LookBack func() int64
 	// BeganAt is the first offset of such a transaction according to a producer snapshot.
 	BeganAt int64
+	// MayBeGhost is set if the open transactions come from a snapshot. It reports whether compaction may have removed a
+	// transaction that began at an offset in a segment that wasn't read.
+	MayBeGhost func(firstOffset int64) bool
 }
 
 // End is what is known after the whole log was read.
