@@ -21,7 +21,7 @@ import (
 func TestAnInterruptEndsTheWaitForAPipe(t *testing.T) {
 	for _, line := range []string{
 		"status --leaders PIPE", "status --leaders -", "status --quorum PIPE", "status --config PIPE", "status --config -",
-		"sanity-check --baseline PIPE", "sanity-check --baseline -", "dump --schemas PIPE", "dump --value-schema PIPE",
+		"sanity-check --baseline PIPE", "sanity-check --baseline -", "dump --schemas PIPE", "dump --value-schema PIPE", "dump --value-schema -",
 		"dump PIPE", "dump -",
 	} {
 		t.Run(line, func(t *testing.T) {

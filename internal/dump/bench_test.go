@@ -134,7 +134,7 @@ func BenchmarkPlainRecords(b *testing.B) {
 				plainLog, framedLog = batchOf(count, value).Append(plainLog), batchOf(count, c.frame+value).Append(framedLog)
 			}
 			plain, framed := DefaultOptions(), DefaultOptions()
-			plain.ValueSchema.Path = write(c.file, []byte(c.schema))
+			plain.ValueSchema.Paths = []string{write(c.file, []byte(c.schema))}
 			export := fmt.Sprintf(`[{"subject":"framed-value","id":1,"schemaType":%q,"schema":%q}]`, c.format, c.schema)
 			framed.Schemas = []string{write("export.json", []byte(export))}
 			plainPath, framedPath := write("plain-0/"+logName, plainLog), write("framed-0/"+logName, framedLog)

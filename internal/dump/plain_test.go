@@ -26,9 +26,9 @@ func TestPlainRecordsAsTheirLibrariesReadThem(t *testing.T) {
 		{"payments-0", "shop.binpb", "Payment.Key", "Payment"},
 	} {
 		records := recordsOf(t, func(o *Options) {
-			o.ValueSchema = schemas.File{Path: plainFixture(c.schema), Type: c.valueType}
+			o.ValueSchema = schemas.Files{Paths: []string{plainFixture(c.schema)}, Type: c.valueType}
 			if c.keyType != "" {
-				o.KeySchema = schemas.File{Path: plainFixture(c.schema), Type: c.keyType}
+				o.KeySchema = schemas.Files{Paths: []string{plainFixture(c.schema)}, Type: c.keyType}
 			}
 		}, plainFixture(c.partition))
 		if len(records) != len(expected[c.partition]) {

@@ -1,49 +1,127 @@
 package schemas
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 )
 
+// This file finds the Avro files of an application, and the type that the user wants.
+
+const avroExtension = ".avsc"
+
 // wholeUnion is the type name with which the user says that the list in an .avsc file is a union on the wire.
 const wholeUnion = "union"
 
-// avroFile loads an .avsc file.
-func (l *loader) avroFile() (*Plain, error) {
-	content, err := l.readText(l.Path)
+// avroFile loads a schema with this text. If it uses types that it doesn't define, the files beside it may have them.
+func (l *loader) avroFile(text string) (*version, error) {
+	library := &avroLibrary{definitions: map[string][]*avroDefinition{}, notFound: "If a file in another directory defines " +
+		"that type, give a directory that has all " + avroExtension + " files below it, and choose the record with " + l.typeFlag}
+	file, err := library.add(l.path, text)
 	if err != nil {
 		return nil, err
 	}
-	content = withoutComments(content)
-	root, named, err := parseAvro([]source{{l.Path, content}})
-	if err != nil {
-		return nil, fmt.Errorf("%s:%d: not a valid Avro schema: %w", l.Path, lineOfAvroError(content, err), err)
-	}
-	names := typeNames{noun: "record", all: slices.Sorted(maps.Keys(named))}
-	for _, t := range root.definitions() {
-		if t.isRecord() {
-			names.top = append(names.top, t.name)
+	names := typeNames{noun: "record", top: library.topRecords(file), all: slices.Sorted(maps.Keys(library.definitions))}
+	if !library.isComplete(file) && isRegularFile(l.path) {
+		if err := l.addAvroFiles(library, avroFilesBeside(l.path)); err != nil {
+			return nil, err
 		}
 	}
-	isList := len(names.top) > 0
-	wantsUnion := l.Type == wholeUnion && root.name == wholeUnion
-	if wantsUnion || l.Type == "" && !isList {
-		return plainAvro(root, root), nil
+	if err := library.check(file); err != nil {
+		return nil, err
 	}
-	if !isList && root.isRecord() {
-		names.top = []string{root.name}
+	_, isUnion := file.root.([]any)
+	isList := isUnion && len(names.top) > 0
+	if isUnion && l.typeName == wholeUnion || !isList && l.typeName == "" {
+		return library.compile(file, file.root)
 	}
 	name, err := l.choose(names)
 	switch {
-	case err != nil && l.Type == "":
+	case err != nil && l.typeName == "":
 		return nil, fmt.Errorf("%w. If the producer writes them as a union, give %s %s", err, l.typeFlag, wholeUnion)
 	case err != nil:
 		return nil, err
 	}
-	return plainAvro(root, named[name]), nil
+	return library.compile(file, avroReference{FullName: name})
+}
+
+// avroFilesBeside returns the paths of the other schemas in the directory of a file, as far as that can be listed.
+func avroFilesBeside(path string) (paths []string) {
+	dir, own := filepath.Split(path)
+	entries, _ := os.ReadDir(filepath.Clean(dir))
+	for _, entry := range entries {
+		if entry.Name() != own && isSchemaFile(dir+entry.Name(), avroExtension) {
+			paths = append(paths, dir+entry.Name())
+		}
+	}
+	return paths
+}
+
+// avroDirectory loads a type from the files with these names below the directory.
+func (l *loader) avroDirectory(files []string) (*version, error) {
+	library := &avroLibrary{definitions: map[string][]*avroDefinition{},
+		notFound: "No " + avroExtension + " file below " + l.path + " defines that type"}
+	paths := make([]string, len(files))
+	for i, name := range files {
+		paths[i] = filepath.Join(l.path, name)
+	}
+	if err := l.addAvroFiles(library, paths); err != nil {
+		return nil, err
+	}
+	names := typeNames{noun: "record", all: slices.Sorted(maps.Keys(library.definitions))}
+	for _, file := range library.files {
+		names.top = append(names.top, library.topRecords(file)...)
+	}
+	names.top = slices.Compact(slices.Sorted(slices.Values(names.top)))
+	name, err := l.choose(names)
+	if err != nil {
+		return nil, library.withSkipped(err)
+	}
+	return library.compile(nil, avroReference{FullName: name})
+}
+
+// addAvroFiles skips a file that it can't open or that isn't JSON, since the wanted type may not need it.
+func (l *loader) addAvroFiles(library *avroLibrary, paths []string) error {
+	for _, path := range paths {
+		text, err := l.readText(path)
+		if err == nil {
+			_, err = library.add(path, text)
+		} else if !errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+		if errors.Is(err, errTooComplex) {
+			return err
+		}
+		library.skipped = cmp.Or(library.skipped, err)
+	}
+	return nil
+}
+
+// topRecords returns the name of the record that a file is, or those of its records if it is a union of only named types.
+// A file can only hold several types in that form, so it is usually just a list, and the data has no index of a branch.
+// ["null", "Order"] is a real union.
+func (l *avroLibrary) topRecords(f *avroFile) (names []string) {
+	types, isUnion := f.root.([]any)
+	if !isUnion {
+		types = []any{f.root}
+	}
+	for _, t := range types {
+		reference, isNamed := t.(avroReference)
+		if !isNamed {
+			return nil
+		}
+		if own := f.own(l.definitions[reference.FullName]); own != nil && own.node["fields"] != nil {
+			names = append(names, reference.FullName)
+		}
+	}
+	return names
 }
 
 // stringOrComment also matches JSON's strings, so that the // of a URL in one doesn't begin a comment.
@@ -57,21 +135,4 @@ func withoutComments(schema string) string {
 		}
 		return " " + strings.Repeat("\n", strings.Count(match, "\n"))
 	})
-}
-
-func (t *avroType) isRecord() bool { return t.kind == "record" || t.kind == "error" }
-
-// definitions returns the branches of a union that has only named types. An .avsc file can only hold several types in
-// this form, so it is usually just a list, and the data has no index of a branch. ["null", "Order"] is a real union.
-func (t *avroType) definitions() (types []*avroType) {
-	if t.kind != "union" {
-		return nil
-	}
-	for _, branch := range t.members {
-		if isNamed := branch.isRecord() || branch.kind == "enum" || branch.kind == "fixed"; !isNamed {
-			return nil
-		}
-		types = append(types, branch.avroType)
-	}
-	return types
 }

@@ -3,22 +3,24 @@ package schemas
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"sort"
 	"strings"
 )
 
-// lineOfAvroError returns the line of the error with which parseAvro has refused a schema.
+// lineOfAvroError returns the line of the error with which parseAvro has refused a schema that follows the
+// sources in before.
 //
 // Only a syntax error has a position. For any other, this is the line on which the field at fault begins: the first
 // field with which the error still occurs if all later ones are left out.
-func lineOfAvroError(schema string, fault error) int {
+func lineOfAvroError(before []source, schema string, fault error) int {
 	lineAt := func(position int) int { return 1 + strings.Count(schema[:position], "\n") }
 	if syntax, ok := errors.AsType[*json.SyntaxError](fault); ok {
 		return lineAt(max(int(syntax.Offset)-1, 0))
 	}
 	parts := appendAvroParts(nil, json.NewDecoder(strings.NewReader(schema)), true)
 	needed := sort.Search(len(parts), func(kept int) bool {
-		_, _, err := parseAvro([]source{{text: withoutParts(schema, parts[kept:])}})
+		_, err := parseAvro(append(slices.Clip(before), source{text: withoutParts(schema, parts[kept:])}))
 		return err != nil && err.Error() == fault.Error()
 	})
 	rest := schema // if no part is needed, the outermost type is at fault

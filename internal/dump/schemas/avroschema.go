@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"cmp"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -15,7 +16,6 @@ import (
 // avroType is a type of an Avro schema, with its references resolved. kafsck dump prints a record by calling write,
 // which decodes one value of the type into JSON. The Avro library is used here to parse the schema's text.
 type avroType struct {
-	kind    string // such as "long", "record" or "union"
 	name    string // the full name, or that of a primitive or a collection
 	write   func(*writer, *avroType) *Error
 	members []avroMember // fields, branches, symbols, or the one type of all items
@@ -23,6 +23,7 @@ type avroType struct {
 	logical logical      // the logicalType, such as a decimal or a timestamp
 	// ignoresDecimal is only set for a whole schema, if that has a decimal with invalid parameters.
 	ignoresDecimal bool
+	fingerprint    uint64 // only of a whole schema too: the CRC-64-AVRO of its canonical form
 }
 
 type avroMember struct {
@@ -33,15 +34,16 @@ type avroMember struct {
 
 // compileAvro compiles the last source, which may use the types of the others.
 func compileAvro(sources []source) (codec, error) {
-	root, _, err := parseAvro(sources)
+	root, err := parseAvro(sources)
 	if err != nil {
 		return nil, err
 	}
 	return root, nil
 }
 
-// parseAvro returns the type of the last source, and the named types in it by their full names.
-func parseAvro(sources []source) (root *avroType, named map[string]*avroType, err error) {
+// parseAvro returns the type of the last source.
+func parseAvro(sources []source) (root *avroType, err error) {
+	var size budget
 	var cache avro.SchemaCache
 	var schema *avro.Schema
 	ignoresDecimal := false
@@ -51,28 +53,38 @@ func parseAvro(sources []source) (root *avroType, named map[string]*avroType, er
 			continue
 		}
 		parsed[s.text] = true
-		var tree any
-		if err := json.Unmarshal([]byte(s.text), &tree); err != nil {
-			return nil, nil, err
+		tree, err := avroTree(s.text, &size, &ignoresDecimal)
+		if err != nil {
+			return nil, err
 		}
-		dropUnusedAttributes(tree, &ignoresDecimal)
 		text, err := json.Marshal(tree)
 		if err == nil {
 			schema, err = cache.Parse(string(text), avro.WithLaxNames(nil)) // accepts any name that isn't empty
 		}
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	types := avroTypes{named: map[string]*avroType{}}
 	types.build(&root, schema.Root(), "")
 	for _, use := range types.uses {
 		if *use.to = cmp.Or(types.named[use.namespace+"."+use.name], types.named[use.name]); *use.to == nil {
-			return nil, nil, fmt.Errorf("unknown type %q", use.name)
+			return nil, fmt.Errorf("unknown type %q", use.name)
 		}
 	}
 	root.ignoresDecimal = ignoresDecimal
-	return root, types.named, nil
+	root.fingerprint = binary.BigEndian.Uint64(schema.Fingerprint(avro.NewRabin()))
+	return root, nil
+}
+
+// avroTree parses the JSON of a schema, drops its unused attributes, and adds the rest to size.
+func avroTree(text string, size *budget, ignoresDecimal *bool) (tree any, err error) {
+	if err := json.Unmarshal([]byte(text), &tree); err != nil {
+		return nil, err
+	}
+	dropUnusedAttributes(tree, ignoresDecimal)
+	size.addAvro(tree, 0)
+	return tree, size.err()
 }
 
 // avroAttributes are those that decide how a type's bytes are read.
@@ -134,7 +146,7 @@ type avroUse struct {
 // build stores the type for n in *to. A reference to a named type is only recorded in a.uses, and parseAvro resolves
 // it once all types are defined.
 func (a *avroTypes) build(to **avroType, n *avro.SchemaNode, namespace string) {
-	t := &avroType{kind: n.Type, name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
+	t := &avroType{name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
 	if *to = t; t.write == nil { // not a built-in type, so n.Type refers to a named one
 		a.uses = append(a.uses, avroUse{to, namespace, strings.TrimPrefix(n.Type, ".")})
 		return

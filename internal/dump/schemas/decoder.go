@@ -123,9 +123,10 @@ func (d *sideDecoder) decodeFramed(to *Side, data []byte, header *recordbatch.He
 		to.Err = err
 	case s.hardDeleted:
 		d.readPosition = 0
-		to.JSON, to.Err = d.out, d.fail("schema %d was deleted permanently, so consumers can't get it", s.ID)
+		to.JSON, to.PackedAny = d.out, d.packedAny
+		to.Err = d.fail("schema %d was deleted permanently, so consumers can't get it", s.ID)
 	default:
-		to.JSON = d.out
+		to.JSON, to.PackedAny = d.out, d.packedAny
 	}
 }
 
@@ -193,28 +194,27 @@ func (d *sideDecoder) frame() (s *stored, err *Error) {
 		return nil, d.fail("it ends inside the schema id")
 	}
 	if s.Format == formatProtobuf {
-		err = d.messageIndexes()
+		d.indexes, err = d.messageIndexes(d.indexes[:0])
 	}
 	return s, err
 }
 
-// messageIndexes reads a count and that many indexes. They are zigzag varints, as
+// messageIndexes reads a count and that many indexes, which it appends to an empty slice. They are zigzag varints, as
 // Avro's longs are. No index means the first message.
-func (d *sideDecoder) messageIndexes() *Error {
-	d.indexes = d.indexes[:0]
-	count, err := d.long()
-	for err == nil && count <= maxDepth && int64(len(d.indexes)) < count {
+func (w *writer) messageIndexes(indexes []int64) ([]int64, *Error) {
+	count, err := w.long()
+	for err == nil && count <= maxDepth && int64(len(indexes)) < count {
 		var index int64
-		index, err = d.long()
-		d.indexes = append(d.indexes, index)
+		index, err = w.long()
+		indexes = append(indexes, index)
 	}
-	if err != nil || int64(len(d.indexes)) != count {
-		return d.fail("the message indexes are malformed")
+	if err != nil || int64(len(indexes)) != count {
+		return indexes, w.fail("the message indexes are malformed")
 	}
 	if count == 0 {
-		d.indexes = append(d.indexes, 0)
+		indexes = append(indexes, 0)
 	}
-	return nil
+	return indexes, nil
 }
 
 // body converts the data after the frame to JSON in d.out. It returns the name of the record or message type, if any.

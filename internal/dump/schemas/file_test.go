@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -24,6 +25,10 @@ func inRepository(t *testing.T, files map[string]string) {
 			t.Fatal(err)
 		}
 	}
+}
+
+func load(t *testing.T, path, typeName string) (*Plain, error) {
+	return Files{[]string{path}, typeName}.Load(t.Context(), strings.NewReader(`"int"`), "--type")
 }
 
 func inPackage(name, body string) string {
@@ -81,7 +86,35 @@ func TestSchemaFiles(t *testing.T) {
 		"avro/long.json":      "\xff\xfe\"\x00l\x00o\x00n\x00g\x00\"\x00",
 		"avro/licensed.avsc":  "/* a \"licence\n*/" + `{"doc":"\"http://a/*","type":"int"} // */ "`,
 		"avro/late.avsc":      "/*\n*/ // x\n" + avroRecord("R", `"strng"`),
-		"avro/order.avdl":     "record Order {}",
+
+		"names/order.avro":  `"int"`,
+		"names/proto.avsc":  "\n// a comment\n" + inPackage("p", "message M { int32 n = 1; }"),
+		"names/set.proto":   setOf(t),
+		"names/typo.proto":  `sintax = "proto3";`,
+		"names/empty.avsc":  "",
+		"names/idl.txt":     "/** doc */\n@namespace(\"n\") protocol P {}",
+		"names/import.txt":  `import idl "a.avdl";`,
+		"names/order.avdl":  "enum E { A }",
+		"names/order.avpr":  `{"protocol":"P","types":[]}`,
+		"names/data.avro":   "Obj\x01\x04",
+		"names/2024.proto":  `edition = "2024"; message M {}`,
+		"names/other/notes": "hello",
+
+		"shop/Order.avsc":        avroRecord("shop.Order", `"Customer"`),
+		"shop/customer.avsc":     avroRecord("shop.Customer", `["null","Order",{"type":"E"}]`),
+		"shop/enums.AVSC":        "[" + symbol("X") + "]",
+		"shop/Invoice.avsc":      avroRecord("shop.Invoice", `"common.ID"`),
+		"shop/Uses.avsc":         avroRecord("shop.Uses", `"Invalid"`),
+		"shop/invalid.avsc":      `{"type":"record","name":"shop.Invalid","fields":[{"name":"a","type":"Order"},` + "\n" + `{"name":"b","type":["int","int"]}]}`,
+		"shop/broken.avsc":       "{",
+		"shop/common/id.avsc":    avroRecord("common.ID", `"int"`),
+		"shop/common/copy.avsc":  avroRecord("common.Copy", `{"doc":"same","type":"record","name":"ID","fields":[{"name":"f","type":"int"}]}`),
+		"versions/v1/Order.avsc": avroRecord("Order", `"Item"`),
+		"versions/v1/Item.avsc":  avroRecord("Item", `"int"`),
+		"versions/v2/Item.avsc":  avroRecord("Item", `"string"`),
+		"versions/v2/Whole.avsc": avroRecord("Whole", avroRecord("Item", `"boolean"`)),
+		"both/a.avsc":            avroRecord("A", `"int"`),
+		"both/p.proto":           inPackage("p", "message P { int32 n = 1; }"),
 	})
 	for _, c := range []struct{ path, typeName, data, want string }{
 		{"api/billing/invoice.proto", "", sized(1, "\x08\x07"), `{"id":{"shared":7}}`},
@@ -123,11 +156,38 @@ func TestSchemaFiles(t *testing.T) {
 		{"avro/licensed.avsc", "", "\x1a", "13"},
 		{"avro/outermost.avsc", "", "", "avro/outermost.avsc:2: "},
 		{"avro/late.avsc", "", "", "avro/late.avsc:3: "},
-		{"avro/order.avdl", "", "", "its name must end in .avsc or .proto"},
-		{"avro", "", "", "For Avro, name the .avsc file itself"},
+
+		{"-", "", "\x0e", "7"},
+		{"names/order.avro", "", "\x0e", "7"},
+		{"names/proto.avsc", "", "\x08\x07", `{"n":7}`},
+		{"names/set.proto", "", "", "{}"},
+		{"names/typo.proto", "", "", "names/typo.proto:1:1: syntax error"},
+		{"names/empty.avsc", "", "", "names/empty.avsc:1: not a valid Avro schema"},
+		{"names/idl.txt", "", "", "avro-tools idl2schemata"},
+		{"names/import.txt", "", "", "avro-tools idl2schemata"},
+		{"names/order.avdl", "", "", "avro-tools idl2schemata"},
+		{"names/order.avpr", "", "", "is an Avro protocol. Convert it with jq"},
+		{"names/data.avro", "", "", "avro-tools getschema"},
+		{"names/2024.proto", "", "", "convert it with protoc --include_imports"},
+		{"names/other/notes", "", "", "is not an Avro schema, a .proto file or a Protobuf descriptor set"},
+		{"names/other", "", "", "has no .avsc or .proto files"},
+
+		{"shop/Order.avsc", "", "\x02\x04\x00", `{"f":{"f":{"f":{"f":"X"}}}}`},
+		{"shop/Invoice.avsc", "", "", `shop/Invoice.avsc:1: not a valid Avro schema: unknown type "common.ID". If a file in another directory`},
+		{"shop/Invoice.avsc", "", "", "(kafsck has skipped shop/broken.avsc:1: "},
+		{"shop/Uses.avsc", "", "", "shop/invalid.avsc:2: "},
+		{"shop", "Invoice", "\x0e", `{"f":{"f":7}}`},
+		{"shop", "", "", "Choose one with --type: common.Copy, common.ID, shop.Customer, "},
+		{"shop", "Invoce", "", "did you mean shop.Invoice?"},
+		{"versions/v1", "Order", "\x0e", `{"f":{"f":7}}`},
+		{"versions", "Whole", "\x01", `{"f":{"f":true}}`},
+		{"versions", "Order", "", "versions/v1/Item.avsc and versions/v2/Item.avsc have different definitions of Item"},
+		{"both", "", "\x08\x07", `{"n":7}`},
+		{"both", "A", "\x0e", `{"f":7}`},
+		{"both", "Unrelated", "", "It has p.P; as Avro: both has no record named Unrelated. It has A"},
 	} {
 		var got string
-		if plain, err := (File{c.path, c.typeName}).Load(t.Context(), "--type"); err != nil {
+		if plain, err := load(t, c.path, c.typeName); err != nil {
 			got = filepath.ToSlash(err.Error())
 		} else {
 			got = shown(Sources{Value: plain}.Decoder("t", false), c.data)
@@ -138,13 +198,64 @@ func TestSchemaFiles(t *testing.T) {
 	}
 }
 
+// spread moves some of the named types in a schema from randomAvro to files of their own. Some also stay in place.
+func spread(t *testing.T, random *rand.Rand, schema any, files map[string]string) any {
+	schema = withInnerTypes(schema, func(inner any) any { return spread(t, random, inner, files) })
+	node, _ := schema.(map[string]any)
+	name, isNamed := node["name"].(string)
+	if !isNamed || random.IntN(3) == 0 {
+		return schema
+	}
+	files[fmt.Sprintf("all/%d.avsc", random.Uint64())] = marshal(t, schema)
+	return []any{name, name, schema}[random.IntN(3)]
+}
+
+func marshal(t *testing.T, schema any) string {
+	t.Helper()
+	text, err := json.Marshal(schema)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// However its types are spread over files, a schema has the fingerprint that the library gives it in one piece.
+func TestAvroTypesInSeveralFiles(t *testing.T) {
+	random := rand.New(rand.NewPCG(4, 4))
+	for range 100 {
+		inner, record := randomAvro(random, 4)
+		whole := avroRecord("n0.Top", inner)
+		var tree any
+		if err := json.Unmarshal([]byte(inner), &tree); err != nil {
+			t.Fatal(err)
+		}
+		files := map[string]string{}
+		files["all/top.avsc"] = avroRecord("n0.Top", marshal(t, spread(t, random, tree, files)))
+		inRepository(t, files)
+		data := singleObjectHeader(whole) + record()
+		reference, err := plainOf(formatAvro, whole)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for path, typeName := range map[string]string{"all": "Top", "all/top.avsc": ""} {
+			plain, err := load(t, path, typeName)
+			if err != nil {
+				t.Fatal(files, err)
+			}
+			if got, want := shown(Sources{Value: plain}.Decoder("t", false), data), shown(reference, data); got != want || strings.Contains(got, "fingerprint") {
+				t.Fatalf("%v: got %s, want %s", files, got, want)
+			}
+		}
+	}
+}
+
 func TestImportsAreFoundAboveTheWorkingDirectory(t *testing.T) {
 	inRepository(t, map[string]string{
 		"common/id.proto":     inPackage("common", "message ID {}"),
 		"shop/v1/order.proto": inPackage("shop.v1", `import "common/id.proto"; message Order { common.ID id = 1; }`),
 	})
 	t.Chdir("shop/v1")
-	if plain, err := (File{Path: "order.proto"}).Load(t.Context(), "--type"); err != nil || plain.name != "shop.v1.Order" {
+	if plain, err := load(t, "order.proto", ""); err != nil || plain.versions[0].name != "shop.v1.Order" {
 		t.Error(plain, err)
 	}
 }
@@ -152,7 +263,7 @@ func TestImportsAreFoundAboveTheWorkingDirectory(t *testing.T) {
 func TestTheFilesOfASchemaShareOneLimit(t *testing.T) {
 	half := strings.Repeat(" ", int(limit.SchemaFiles.Bytes()/2))
 	inRepository(t, map[string]string{"a.proto": `import "b.proto";`, "b.proto": half + half})
-	if _, err := (File{Path: "a.proto"}).Load(t.Context(), "--type"); !errors.Is(err, limit.Error{Limit: limit.SchemaFiles}) {
+	if _, err := load(t, "a.proto", ""); !errors.Is(err, limit.Error{Limit: limit.SchemaFiles}) {
 		t.Error(err)
 	}
 }
@@ -182,11 +293,11 @@ func TestAnAvroErrorHasTheLineOfItsField(t *testing.T) {
 		at := 1 + random.IntN(len(pieces)-1)
 		before := strings.Join(pieces[:at], "") + ",\n"
 		schema := before + spoiled[random.IntN(len(spoiled))] + strings.Join(pieces[at:], "")
-		_, _, err := parseAvro([]source{{text: schema}})
+		_, err := parseAvro([]source{{text: schema}})
 		if err == nil {
 			t.Fatalf("no error for %s", schema)
 		}
-		if got, want := lineOfAvroError(schema, err), 1+strings.Count(before, "\n"); got != want {
+		if got, want := lineOfAvroError(nil, schema, err), 1+strings.Count(before, "\n"); got != want {
 			t.Fatalf("%v is on line %d, not %d:\n%s", err, want, got, schema)
 		}
 	}

@@ -36,9 +36,13 @@ func FuzzDecode(f *testing.F) {
 		format := formats[int(number)%len(formats)]
 		d := single(format, " "+schema)
 		if isPlain {
-			var err error
+			library := &avroLibrary{definitions: map[string][]*avroDefinition{}}
+			file, err := library.add("f", schema)
+			if err == nil && library.check(file) == nil {
+				_, _ = library.compile(file, file.root) // it must not panic
+			}
 			if d, err = plainOf(format, schema); err != nil {
-				if format == formatAvro && lineOfAvroError(schema, err) > 1+strings.Count(schema, "\n") {
+				if format == formatAvro && lineOfAvroError(nil, schema, err) > 1+strings.Count(schema, "\n") {
 					t.Fatalf("the line of %v is after the end", err)
 				}
 				return

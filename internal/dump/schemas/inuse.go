@@ -1,6 +1,10 @@
 package schemas
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/stream/interruptible"
+)
 
 // maxCacheBytes is about how much memory the compiled schemas of a registry may take. A compiled
 // schema is many times larger than its text, and has its own copy of all that it refers to.
@@ -32,7 +36,10 @@ func (r *Registry) codecOf(s *stored) (codec, error) {
 	defer cache.mutex.Unlock()
 	c := s.compiled.Load()
 	if c == nil {
-		c = r.compile(s)
+		var err error
+		if c, err = interruptible.Call(r.ctx, func() (*compiled, error) { return r.compile(s), nil }); err != nil {
+			return nil, err
+		}
 		cache.size += c.size
 		for cache.size > maxCacheBytes && len(cache.schemas) > 0 {
 			cache.size -= cache.schemas[0].compiled.Swap(nil).size

@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -23,14 +24,14 @@ func (e endless) Read(p []byte) (int, error) {
 
 func TestAnEndlessEntryIsRefused(t *testing.T) {
 	for head, filler := range map[string]endless{`[{"id":1,"schema":"`: 'a', `[{"id":`: '1', `"`: 'a'} {
-		if _, err := NewRegistry().Import(io.MultiReader(strings.NewReader(head), filler)); !errors.Is(err, limit.Error{Limit: limit.SchemaEntry}) {
+		if _, err := NewRegistry(t.Context()).Import(io.MultiReader(strings.NewReader(head), filler)); !errors.Is(err, limit.Error{Limit: limit.SchemaEntry}) {
 			t.Errorf("%s%c…: %v", head, filler, err)
 		}
 	}
 }
 
 func TestAFullRegistryTakesNoMore(t *testing.T) {
-	r := NewRegistry()
+	r := NewRegistry(t.Context())
 	r.size = limit.Schemas.Bytes() - entryOverhead - 100
 	n, err := r.Import(strings.NewReader(`[{"id":1,"schema":"\"int\""},{"id":2,"schema":"\"int\""},{"id":3,"schema":"\"int\""}]`))
 	if !errors.Is(err, limit.Error{Limit: limit.Schemas}) || len(r.byID) != 1 {
@@ -81,5 +82,39 @@ func TestEstimateOfACompiledSchema(t *testing.T) {
 			t.Errorf("%s of %d bytes takes %d, not %d: %v", format, len(text), used, c.size, c.err)
 		}
 		runtime.KeepAlive(r)
+	}
+}
+
+// Each of these schemas is within the limit on size, but the libraries would need gigabytes for some of them.
+func TestAComplexSchemaIsRefusedEarly(t *testing.T) {
+	long := strings.Repeat("n", 1<<20)
+	for want, schemas := range map[string][]string{
+		"100 levels":      {strings.Repeat("message A{", 1e5), "option (a)=" + strings.Repeat("{a", 1e5)},
+		"words and signs": {"message A{}" + strings.Repeat(";", maxTokens)},
+		"declarations":    {"[" + strings.Repeat("1,", maxDeclarations) + "1]", sized(1, sized(1, "a.proto")+strings.Repeat(sized(4, ""), maxDeclarations))},
+		"for the full names": {
+			"message " + long + "{" + strings.Repeat("message A{}", 40) + "}",
+			sized(1, sized(1, "a.proto")+sized(2, strings.Repeat("a.", 1e4))), // the parts of a package
+			avroRecord(long, "["+strings.Repeat(`"A",`, 40)+`"A"]`),
+		},
+	} {
+		for _, schema := range schemas {
+			before := allocated()
+			_, err := Files{Paths: []string{"-"}}.Load(t.Context(), strings.NewReader(schema), "--type")
+			if used := allocated() - before; !errors.Is(err, errTooComplex) || !strings.Contains(err.Error(), want) || used > 256<<20 {
+				t.Errorf("%.40q: %.200v, after %d bytes", schema, err, used)
+			}
+		}
+	}
+}
+
+func TestNothingIsCompiledAfterAnInterruption(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	if _, err := (Files{Paths: []string{t.TempDir()}}).Load(ctx, nil, "--type"); !errors.Is(err, context.Canceled) {
+		t.Errorf("a file: %v", err)
+	}
+	if _, err := NewRegistry(ctx).codecOf(&stored{Format: formatAvro, Text: `"int"`}); !errors.Is(err, context.Canceled) {
+		t.Errorf("a registry: %v", err)
 	}
 }

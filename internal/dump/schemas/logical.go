@@ -91,15 +91,20 @@ func (w *writer) moment(seconds, fraction int64, l logical) {
 		text = text[len(text)-len(time.TimeOnly):]
 	}
 	w.out = append(append(w.out, '"'), text...)
-	if point := len(w.out); l.scale > 1 {
-		// Adding the scale pads the fraction with zeros: 7 ms gives 1007, which becomes .007.
-		w.out = strconv.AppendInt(w.out, l.scale+fraction, 10)
-		w.out[point] = '.'
-	}
+	w.decimals(fraction, l.scale)
 	if l.kind == timestamp {
 		w.literal("Z")
 	}
 	w.literal(`"`)
+}
+
+// decimals writes fraction/scale from the point on, or nothing for whole numbers, whose scale is 1.
+func (w *writer) decimals(fraction, scale int64) {
+	if point := len(w.out); scale > 1 {
+		// Adding the scale pads the fraction with zeros: 7 ms gives 1007, which becomes .007.
+		w.out = strconv.AppendInt(w.out, scale+fraction, 10)
+		w.out[point] = '.'
+	}
 }
 
 func (w *writer) logicalBytes(b []byte, l logical) *Error {

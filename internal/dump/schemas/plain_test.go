@@ -3,20 +3,35 @@ package schemas
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/twmb/avro"
 
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// plainOf returns a decoder for plain values of an Avro schema, or of the first message in a Protobuf schema.
-func plainOf(format, schema string) (*Decoder, error) {
-	if format == formatAvro {
-		root, _, err := parseAvro([]source{{text: schema}})
+// plainOf returns a decoder for values with these versions of an Avro schema, or of the first message in a Protobuf schema.
+func plainOf(format string, schemas ...string) (*Decoder, error) {
+	plain := new(Plain)
+	for _, schema := range schemas {
+		v, err := versionOf(format, schema)
 		if err != nil {
 			return nil, err
 		}
-		return Sources{Value: plainAvro(root, root)}.Decoder("t", false), nil
+		plain.versions = append(plain.versions, v)
+	}
+	return Sources{Value: plain}.Decoder("t", false), nil
+}
+
+func versionOf(format, schema string) (*version, error) {
+	if format == formatAvro {
+		root, err := parseAvro([]source{{text: schema}})
+		if err != nil {
+			return nil, err
+		}
+		return avroVersion(root), nil
 	}
 	c, err := compileProtobuf([]source{{"m", schema}})
 	if err != nil {
@@ -26,8 +41,17 @@ func plainOf(format, schema string) (*Decoder, error) {
 	if len(s.top) == 0 {
 		return nil, errors.New("no message")
 	}
-	return Sources{Value: plainProtobuf(s, s.top[0])}.Decoder("t", false), nil
+	return protobufVersion(s, s.top[0]), nil
 }
+
+// singleObjectHeader returns what the library writes before a record of the schema.
+func singleObjectHeader(schema string) string {
+	fingerprint := avro.MustParse(schema).Fingerprint(avro.NewRabin())
+	slices.Reverse(fingerprint)
+	return singleObjectMarker + string(fingerprint)
+}
+
+var guidFrame = "\x01" + strings.Repeat("g", 16)
 
 func TestAWrongSchemaIsNoticed(t *testing.T) {
 	const message = `syntax = "proto3"; message M { int32 n = 1; M m = 2; }`
@@ -40,8 +64,12 @@ func TestAWrongSchemaIsNoticed(t *testing.T) {
 		{formatAvro, `"int"`, "", "value, byte 0: the data ends too early", false, false},
 		{formatAvro, `"boolean"`, "\x0e", "value, byte 0: a boolean can't be 14", false, false},
 		{formatAvro, `"bytes"`, "\x02a", `"YQ=="`, false, false}, // only Confluent leaves out the length
-		{formatAvro, `"int"`, framed(100_001, "\x0e"), "of its 6 bytes", true, false},
-		{formatAvro, `"int"`, "\x01" + strings.Repeat("g", 16) + "\x0e", "of its 18 bytes", true, false},
+		{formatAvro, `"int"`, framed(100_001, "\x0e"), "7", false, false},
+		{formatAvro, `"int"`, framed(9, "\x0e\x00"), "6 of its 7 bytes, after what looks like a frame with the schema id 9", true, false},
+		{formatAvro, `"int"`, guidFrame + "\x0e\x00", "of its 19 bytes", true, false},
+		{formatAvro, `"int"`, "\xc3\x01\x8f\x5c\x39\x3f\x1a\xd5\x75\x72\x0e", "7", false, false}, // from Avro's test vectors
+		{formatAvro, `"long"`, singleObjectHeader(`"int"`) + "\x0e", "another schema, whose fingerprint is 8f5c393f1ad57572", false, false},
+		{formatAvro, `{"type":"fixed","name":"F","size":10}`, singleObjectMarker + "12345678", `"wwExMjM0NTY3OA=="`, false, false},
 		{formatAvro, `["null","int"]`, "\x00\x08lamp", "of its 6 bytes", false, false},
 		{formatAvro, `{"type":"fixed","name":"F","size":6}`, framed(1, "a"), `"AAAAAAFh"`, false, false},
 		{formatProtobuf, message, "", `{"n":0}`, false, false},
@@ -49,7 +77,9 @@ func TestAWrongSchemaIsNoticed(t *testing.T) {
 		{formatProtobuf, message, sized(2, "\x18\x01"), `{"n":0,"m":{"n":0}}`, false, true},
 		{formatProtobuf, message, "\x18\x01", "value, byte 0: it has only fields that M doesn't know", false, false},
 		{formatProtobuf, message, sized(1, "text"), "it has only fields that M doesn't know", false, false},
-		{formatProtobuf, message, framed(1, "\x00\x08\x07"), "a field's tag is malformed", true, false},
+		{formatProtobuf, message, framed(1, "\x00\x08\x07"), `{"n":7}`, false, false},
+		{formatProtobuf, message, guidFrame + "\x04\x02\x00\x08\x07", `{"n":7}`, false, false},
+		{formatProtobuf, message, framed(1, "\x00\x08\x07\x18\x01"), "fields that the schema doesn't know, after what looks like a frame with the schema id 1", true, false},
 	} {
 		d, err := plainOf(c.format, c.schema)
 		if err != nil {
@@ -77,7 +107,7 @@ func TestFramedAvroThatFitsByAccidentIsNoticed(t *testing.T) {
 	}
 }
 
-// A plain record has the text of the framed one, and fails with a byte more or less.
+// A plain record has the text of the framed one, also after each kind of header, and fails with a byte more or less.
 func TestPlainAvroIsLikeFramed(t *testing.T) {
 	random := rand.New(rand.NewPCG(2, 1))
 	for range 300 {
@@ -94,6 +124,12 @@ func TestPlainAvroIsLikeFramed(t *testing.T) {
 		if got := shown(plain, data); got != want {
 			t.Fatalf("%s, %x: got %s, want %s", schema, data, got, want)
 		}
+		for _, header := range []string{framed(100_001, ""), guidFrame, singleObjectHeader(schema)} {
+			fitsAsItIs := plain.value.bestVersion([]byte(header+data), 0).err == nil && header[0] <= magicGUID
+			if got := shown(plain, header+data); got != want && !fitsAsItIs {
+				t.Fatalf("%s, %x: got %s, want %s", schema, header+data, got, want)
+			}
+		}
 		for _, wrong := range []string{data + "\x00", data[:max(len(data)-1, 0)]} {
 			if got := shown(plain, wrong); wrong != data && !strings.HasPrefix(got, "value, byte") {
 				t.Fatalf("%s, %x: got %s", schema, wrong, got)
@@ -102,10 +138,40 @@ func TestPlainAvroIsLikeFramed(t *testing.T) {
 	}
 }
 
+func TestARecordGetsTheFirstVersionThatFitsCompletely(t *testing.T) {
+	const pair = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"boolean"}]}`
+	avroVersions := []string{`"int"`, pair, symbol("X")}
+	protoVersions := []string{`message M { optional int32 a = 1; }`, `message M { optional int32 b = 1; optional int32 c = 2; }`}
+	for _, c := range []struct {
+		format     string
+		versions   []string
+		data, want string
+		hasUnknown bool
+	}{
+		{formatAvro, avroVersions, "\x00", "0", false},
+		{formatAvro, avroVersions, "\x02\x01", `{"a":1,"b":true}`, false},
+		{formatAvro, avroVersions, framed(3, "\x02\x01"), `{"a":1,"b":true}`, false},
+		{formatAvro, avroVersions, singleObjectHeader(symbol("X")) + "\x00", `"X"`, false},
+		{formatAvro, avroVersions, "\x02\x01\x01", "value, byte 2: the schema only accounts for 2 of its 3 bytes", false},
+		{formatProtobuf, protoVersions, "\x08\x01", `{"a":1}`, false},
+		{formatProtobuf, protoVersions, "\x08\x01\x10\x02", `{"b":1,"c":2}`, false},
+		{formatProtobuf, protoVersions, "\x08\x01\x18\x03", `{"a":1}`, true},
+		{formatProtobuf, protoVersions, "\x10\x02\x18\x03", `{"c":2}`, true},
+	} {
+		d, err := plainOf(c.format, c.versions...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := shown(d, c.data); got != c.want || d.record.Value.HasUnknownFields != c.hasUnknown {
+			t.Errorf("%q: got %s, %+v", c.data, got, d.record.Value)
+		}
+	}
+}
+
 func TestAFileDecidesOnlyForItsSide(t *testing.T) {
 	registry := replay(registered("t-key", 1, 1, `"int"`, ""), registered("t-value", 1, 1, `"int"`, ""))
-	root, _, _ := parseAvro([]source{{text: `"int"`}})
-	file := plainAvro(root, root)
+	v, _ := versionOf(formatAvro, `"int"`)
+	file := &Plain{versions: []*version{v}}
 	withFrame := framed(1, "\x0e")
 	for _, c := range []struct {
 		sources          Sources

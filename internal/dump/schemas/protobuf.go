@@ -9,14 +9,13 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
 // This file converts Protobuf messages to JSON. The libraries dynamicpb and protojson define that JSON, but
 // they have no limit on memory, don't say where the data is wrong, and are slow. So this file reads every
 // message itself with protowire, which finds the faults and gives the same JSON for an ordinary message.
-// It uses the libraries only for well-known types, and for messages in which a later value of a field
+// It uses the libraries only for what is rare: a FieldMask, and a message in which a later value of a field
 // replaces an earlier one.
 //
 // A writer reads the Protobuf bytes in w.data, and appends their JSON to w.out. A protoMessage describes a message type
@@ -32,7 +31,9 @@ type protobufState struct {
 	schema      *protoSchema
 	spans       []span // of all messages that are open
 	inRewritten bool   // the current message, or one around it, will be written again by dynamicpb
-	unpacked    int    // bytes of JSON that the libraries will write for the contents of Any values
+	inAny       bool   // it is inside an Any, where required fields may be missing
+	packedAnys  int    // how many Any values couldn't be unpacked
+	discarded   int    // bytes of JSON that were written for their contents before that was clear
 }
 
 // span is one value on the wire: a number, or the bytes from start to end.
@@ -59,85 +60,49 @@ func (s *protoSchema) write(w *writer, m *protoMessage, whole span) *Error {
 	return w.message(m, whole)
 }
 
-// message writes the message that is in the bytes of whole. It first writes the plain fields, which also checks them.
-// If the message needs the libraries, their JSON then replaces that text. Of nested messages that need them, only the
-// outermost is rewritten, because its JSON includes the others.
+// message writes the message that is in the bytes of whole.
 func (w *writer) message(m *protoMessage, whole span) *Error {
 	p := &w.protobuf
-	start := len(w.out)
 	outerSpans := len(p.spans)
-	outerIsRewritten := p.inRewritten
-	defer func() {
-		p.spans = p.spans[:outerSpans]
-		p.inRewritten = outerIsRewritten
-	}()
 	spans, replaced, err := w.split(m, whole)
-	if err != nil {
-		return err
+	needsLibraries := replaced || m.form == asFieldMask
+	switch {
+	case err != nil:
+	case needsLibraries && !p.inRewritten && whole.end-whole.start <= maxDynamic:
+		err = w.withLibraries(m, spans, whole)
+	default:
+		err = w.inItsForm(m, spans)
 	}
-	// Timestamps are so common that they are written without the libraries where possible.
-	if m.name == "google.protobuf.Timestamp" {
-		if written := w.timestamp(spans); written {
-			return nil
-		}
-	}
-	needsLibraries := replaced || m.wellKnown
-	isRewritten := needsLibraries && whole.end-whole.start <= maxDynamic
-	p.inRewritten = outerIsRewritten || isRewritten
-	if isRewritten && m.name == "google.protobuf.Any" {
-		if err := w.tryAny(spans, outerIsRewritten); err != nil && outerIsRewritten {
-			return err
-		} else if err != nil {
-			isRewritten = false // the content is invalid or too large, so write only the Any's plain fields
-		}
-	}
-	if err := w.fields(m, spans); err != nil {
-		return err
-	}
-	if isRewritten && !outerIsRewritten {
-		w.rewrite(m, w.data[whole.start:whole.end], start)
-	}
-	return nil
+	p.spans = p.spans[:outerSpans]
+	return err
 }
 
-// tryAny checks that the content of an Any is within the limits before protojson unpacks it. To do so, it writes the
-// content, and discards the text again. With outerIsRewritten, that text counts toward the limit of the outer message.
-func (w *writer) tryAny(spans []span, outerIsRewritten bool) *Error {
-	var last [2]span // type_url and value
-	for _, s := range spans {
-		last[s.field%2] = s // a schema may have its own definition of Any, with more than two fields
-	}
-	url := w.data[last[0].start:last[0].end]
-	m := w.protobuf.schema.messages[protoreflect.FullName(url[bytes.LastIndexByte(url, '/')+1:])]
-	if m == nil {
-		return nil
-	}
-	start, depth := len(w.out), w.depth
-	err := w.open('[') // the Any counts as a level of nesting
-	if err == nil {
-		err = w.message(m, last[1])
-	}
-	if outerIsRewritten {
-		w.protobuf.unpacked += len(w.out) - start
-	}
-	w.out, w.depth = w.out[:start], depth
-	if err == nil && w.protobuf.unpacked > maxText {
-		return w.tooLong()
+// withLibraries first writes a message without the libraries, which checks it against the limits. It then replaces
+// that text with their JSON, which includes all nested messages.
+func (w *writer) withLibraries(m *protoMessage, spans []span, whole span) *Error {
+	p := &w.protobuf
+	start, packedAnys := len(w.out), p.packedAnys
+	p.inRewritten = true
+	err := w.inItsForm(m, spans)
+	p.inRewritten = false
+	if isChecked := err == nil && p.packedAnys == packedAnys; isChecked {
+		w.rewrite(m, w.data[whole.start:whole.end], start)
 	}
 	return err
 }
 
-// rewrite replaces the text from start on with the JSON that protojson gives for the message. If
-// protojson fails, as for an Any of an unknown type, the text with the message's plain fields stays.
+// rewrite replaces the text from start on with the JSON that protojson gives for the message, unless that fails.
 func (w *writer) rewrite(m *protoMessage, data []byte, start int) {
 	defer func() { _ = recover() }() // protojson can panic if a schema has its own definition of a well-known type
 	value := dynamicpb.NewMessage(m.descriptor)
-	if proto.Unmarshal(data, value) != nil {
+	if (proto.UnmarshalOptions{AllowPartial: true}).Unmarshal(data, value) != nil {
 		return
 	}
-	text, err := protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true, Resolver: w.protobuf.schema.types}.Marshal(value)
+	options := protojson.MarshalOptions{AllowPartial: true, UseProtoNames: true, EmitDefaultValues: true, Resolver: w.protobuf.schema.types}
+	text, err := options.Marshal(value)
 	var compact bytes.Buffer
-	if err == nil && json.Compact(&compact, text) == nil {
+	// unpack relies on an object for an ordinary message, which protojson may take for a well-known type of its name.
+	if err == nil && json.Compact(&compact, text) == nil && (m.form != asFields || text[0] == '{') {
 		w.out = append(w.out[:start], compact.Bytes()...)
 	}
 }
@@ -234,7 +199,7 @@ func (w *writer) fields(m *protoMessage, spans []span) *Error {
 			n++
 		}
 		// dynamicpb merges the values of a message field that occurs twice, so the other one may have the required field.
-		if n == 0 && f.required && !w.protobuf.inRewritten {
+		if n == 0 && f.required && !w.protobuf.inRewritten && !w.protobuf.inAny {
 			return w.fail("the required field is missing").in(f.name)
 		}
 		if n == 0 && f.optional {
@@ -250,8 +215,21 @@ func (w *writer) fields(m *protoMessage, spans []span) *Error {
 }
 
 // field writes the name and the value of a field, and a comma after it (w.next). w.close removes the last comma.
-func (w *writer) field(f *protoField, spans []span) (err *Error) {
+func (w *writer) field(f *protoField, spans []span) *Error {
+	for ; len(spans) > 1 && !f.list && !f.isMap; spans = spans[1:] {
+		if err := w.field(f, spans[:1]); err != nil { // in JSON too, the last value of a name counts
+			return err
+		}
+	}
 	w.literal(f.label)
+	if err := w.fieldValue(f, spans); err != nil {
+		return err
+	}
+	return w.next()
+}
+
+// fieldValue writes a list, a map, a single value, or the default if spans is empty.
+func (w *writer) fieldValue(f *protoField, spans []span) *Error {
 	switch {
 	case f.list:
 		return w.collection(f, spans, '[', ']')
@@ -259,13 +237,9 @@ func (w *writer) field(f *protoField, spans []span) (err *Error) {
 		return w.collection(f, spans, '{', '}')
 	case len(spans) == 0:
 		var zeroValue span
-		return w.item(f, zeroValue)
+		return w.value(f, zeroValue)
 	}
-	for err = w.item(f, spans[0]); err == nil && len(spans) > 1; spans = spans[1:] {
-		w.literal(f.label) // in JSON too, the last value of a name counts
-		err = w.item(f, spans[1])
-	}
-	return err
+	return w.value(f, spans[0])
 }
 
 func (w *writer) collection(f *protoField, spans []span, opening, closing byte) *Error {
@@ -286,7 +260,7 @@ func (w *writer) collection(f *protoField, spans []span, opening, closing byte) 
 		}
 	}
 	w.close(closing)
-	return cmp.Or(err, w.next())
+	return err
 }
 
 func (w *writer) packed(f *protoField, whole span) (err *Error) {

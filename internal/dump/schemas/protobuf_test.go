@@ -132,7 +132,7 @@ func TestProtobufAgreesWithTheLibrary(t *testing.T) {
 			if strings.HasPrefix(got, "value, byte") != (invalid != nil) {
 				t.Fatalf("%x: got %s, and the library says %v", data, got, invalid)
 			}
-			if want, err := (protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true}).Marshal(value); invalid == nil && err == nil {
+			if want, err := (protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true}).Marshal(value); invalid == nil && err == nil && d.record.Value.PackedAny == nil {
 				sameJSON(t, data, got, string(want))
 			}
 		}

@@ -3,10 +3,7 @@ package schemas
 import (
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -24,22 +21,24 @@ import (
 
 // This file finds the Protobuf files of an application, and hands them to the compiler.
 
-// protoFile loads a .proto file, with the imports from its directory or those above it.
-func (l *loader) protoFile() (*Plain, error) {
+const protoExtension = ".proto"
+
+// protoFile loads a .proto file with this text, and the imports from its directory or those above it.
+func (l *loader) protoFile(content string) (*version, error) {
 	sources := newProtoSources(l)
-	sources.notFound = "isn't in the directory of " + l.Path + " or above it. If it belongs to another project, " +
+	sources.notFound = "isn't in the directory of " + l.path + " or above it. If it belongs to another project, " +
 		"give a descriptor set from buf build or protoc --include_imports instead"
-	parsed, err := sources.parse(l.Path, l.Path)
+	parsed, err := sources.parse(l.path, source{l.path, content})
 	if err != nil {
 		return nil, err
 	}
-	if sources.roots, err = importRoots(filepath.Dir(l.Path), parsed.FileDescriptorProto().GetPackage()); err != nil {
+	if sources.roots, err = importRoots(filepath.Dir(l.path), parsed.FileDescriptorProto().GetPackage()); err != nil {
 		return nil, err
 	}
 	if err := sources.addImports(parsed); err != nil {
 		return nil, err
 	}
-	files, err := sources.link(l.Path)
+	files, err := sources.link(l.path)
 	if err != nil {
 		return nil, err
 	}
@@ -66,20 +65,13 @@ func importRoots(dir, protoPackage string) (roots []string, err error) {
 	}
 }
 
-// protoDirectory loads all .proto files below a directory, so that an Any can hold each of their messages.
-func (l *loader) protoDirectory() (*Plain, error) {
-	names, err := protoFilesIn(l.Path)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", l.Path, err)
-	}
-	if len(names) == 0 {
-		return nil, fmt.Errorf("%s has no .proto files. For Avro, name the .avsc file itself", l.Path)
-	}
+// protoDirectory loads all files with these names below the directory, so that an Any can hold each of their messages.
+func (l *loader) protoDirectory(names []string) (v *version, err error) {
 	sources := newProtoSources(l)
-	sources.roots = []string{l.Path}
-	sources.notFound = "isn't in " + l.Path + ", which must be the root of the imports"
+	sources.roots = []string{l.path}
+	sources.notFound = "isn't in " + l.path + ", which must be the root of the imports"
 	for i := 0; i < len(names) && err == nil; i++ {
-		err = sources.add(names[i], filepath.Join(l.Path, names[i]))
+		err = sources.add(names[i], filepath.Join(l.path, names[i]))
 	}
 	var files []protoreflect.FileDescriptor
 	if err == nil {
@@ -91,53 +83,35 @@ func (l *loader) protoDirectory() (*Plain, error) {
 	return l.chooseMessage(sources.schema, files)
 }
 
-// protoFilesIn returns the names by which the files below dir are imported. It skips hidden ones, such as those in .git.
-func protoFilesIn(dir string) (names []string, err error) {
-	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
-		isHidden := name != "." && strings.HasPrefix(path.Base(name), ".")
-		switch {
-		case err != nil:
-			return err
-		case isHidden && entry.IsDir():
-			return fs.SkipDir
-		case !isHidden && path.Ext(name) == ".proto" && isRegularFile(filepath.Join(dir, name)):
-			names = append(names, name)
-		}
+// parseDescriptorSet returns nil if content isn't the output of protoc -o or buf build.
+func parseDescriptorSet(content []byte) *descriptorpb.FileDescriptorSet {
+	set := new(descriptorpb.FileDescriptorSet)
+	if proto.Unmarshal(content, set) != nil || len(set.GetFile()) == 0 || set.GetFile()[0].GetName() == "" {
 		return nil
-	})
-	return names, err
+	}
+	return set
 }
 
-func isRegularFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
-}
-
-// descriptorSet loads the output of protoc -o or buf build.
-func (l *loader) descriptorSet() (*Plain, error) {
-	content, err := l.read(l.Path, func(binary io.Reader) io.Reader { return binary })
-	if err != nil {
-		return nil, err
-	}
-	var set descriptorpb.FileDescriptorSet
-	if proto.Unmarshal(content, &set) != nil || len(set.GetFile()) == 0 {
-		return nil, fmt.Errorf("%s is no Protobuf descriptor set. If it is the text of a schema, its name must end in .avsc or .proto", l.Path)
-	}
+func (l *loader) descriptorSet(set *descriptorpb.FileDescriptorSet) (*version, error) {
+	schema := newProtoSchema()
 	described := map[string]protocompile.SearchResult{}
 	for _, file := range set.GetFile() {
+		if err := schema.budget.addProtoFile(file); err != nil {
+			return nil, fmt.Errorf("%s: %w", l.path, err)
+		}
+		file.SourceCodeInfo = nil // it would only take memory
 		described[file.GetName()] = protocompile.SearchResult{Proto: file}
 	}
 	names := slices.Sorted(maps.Keys(described)) // sets that were concatenated may have a file twice
-	schema := newProtoSchema()
 	files, err := schema.link(described, "isn't in the set. Run protoc with --include_imports", names...)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", l.Path, err)
+		return nil, fmt.Errorf("%s: %w", l.path, err)
 	}
 	return l.chooseMessage(schema, files)
 }
 
 // chooseMessage returns the message that the user wants. files are those that the user has named.
-func (l *loader) chooseMessage(schema *protoSchema, files []protoreflect.FileDescriptor) (*Plain, error) {
+func (l *loader) chooseMessage(schema *protoSchema, files []protoreflect.FileDescriptor) (*version, error) {
 	names := typeNames{noun: "message"}
 	for _, file := range files {
 		if isBuiltIn(file.Path()) { // a descriptor set has its own copies of them
@@ -157,7 +131,7 @@ func (l *loader) chooseMessage(schema *protoSchema, files []protoreflect.FileDes
 	if err != nil {
 		return nil, err
 	}
-	return plainProtobuf(schema, schema.messages[protoreflect.FullName(name)]), nil
+	return protobufVersion(schema, schema.messages[protoreflect.FullName(name)]), nil
 }
 
 // protoSources collects .proto files and all that they import.
@@ -179,22 +153,25 @@ func (s *protoSources) add(name, path string) error {
 	if _, isAdded := s.files[name]; isAdded {
 		return nil
 	}
-	parsed, err := s.parse(name, path)
+	content, err := s.loader.readText(path)
+	if err != nil {
+		return err
+	}
+	parsed, err := s.parse(name, source{path, content})
 	if err != nil {
 		return err
 	}
 	return s.addImports(parsed)
 }
 
-func (s *protoSources) parse(name, path string) (parser.Result, error) {
-	content, err := s.loader.readText(path)
-	if err != nil {
-		return nil, err
-	}
+// parse adds a file under the name by which it is imported. The name of the source is its path.
+func (s *protoSources) parse(name string, file source) (parser.Result, error) {
 	const validate = true
-	parsed, err := s.schema.parse(source{path, content}, validate)
-	if err != nil {
+	parsed, err := s.schema.parse(file, validate)
+	if errors.Is(err, errTooComplex) {
 		return nil, err
+	} else if err != nil { // the parser lacks edition 2024, for example
+		return nil, fmt.Errorf("%w. If protoc accepts the file, convert it with protoc --include_imports -o schema.binpb, and give that descriptor set", err)
 	}
 	parsed.FileDescriptorProto().Name = &name // errors keep the path
 	s.files[name] = protocompile.SearchResult{ParseResult: parsed}

@@ -27,13 +27,14 @@ type protoSchema struct {
 	files              protoregistry.Files
 	types              *dynamicpb.Types
 	declaredMapEntries map[protoreflect.FullName]bool // map entry types that the text declares as messages
+	budget             budget
 }
 
 // protoMessage is what decoding needs of a message's descriptor, looked up once.
 type protoMessage struct {
 	descriptor protoreflect.MessageDescriptor
 	name       string
-	wellKnown  bool // of google.protobuf, where many types have a JSON form of their own
+	form       jsonForm
 	fields     []protoField
 	numbers    []protowire.Number // ascending
 	byNumber   []*protoField      // in the order of numbers
@@ -123,14 +124,25 @@ func (s *protoSchema) parse(src source, validate bool) (result parser.Result, er
 			err = fmt.Errorf("%s: syntax error", src.name)
 		}
 	}()
+	if err := s.budget.addProtoText(src.text); err != nil {
+		return nil, fmt.Errorf("%s: %w", src.name, err)
+	}
 	handler := reporter.NewHandler(nil)
 	// The registry allows a list as the value of an option, as in tags = ["PII"], but this parser doesn't.
 	tree, err := parser.Parse(src.name, strings.NewReader(withoutOptionLists(src.text)), handler)
 	if err != nil {
 		return nil, err
 	}
-	if result, err = parser.ResultFromAST(tree, validate, handler); err != nil {
+	if result, err = parser.ResultFromAST(tree, false, handler); err != nil {
 		return nil, err
+	}
+	if err := s.budget.addProtoFile(result.FileDescriptorProto()); err != nil {
+		return nil, fmt.Errorf("%s: %w", src.name, err)
+	}
+	if validate { // only now, because it builds all full names
+		if result, err = parser.ResultFromAST(tree, validate, handler); err != nil {
+			return nil, err
+		}
 	}
 	file := result.FileDescriptorProto()
 	file.Service = nil
@@ -210,7 +222,7 @@ func (s *protoSchema) message(d protoreflect.MessageDescriptor) *protoMessage {
 	if m := s.messages[d.FullName()]; m != nil {
 		return m
 	}
-	m := &protoMessage{descriptor: d, name: string(d.FullName()), wellKnown: d.FullName().Parent() == "google.protobuf"}
+	m := &protoMessage{descriptor: d, name: string(d.FullName()), form: formOf(d)}
 	s.messages[d.FullName()] = m
 	for i := range d.Fields().Len() {
 		m.fields = append(m.fields, s.field(d.Fields().Get(i)))

@@ -57,23 +57,3 @@ func (w *writer) enum(d protoreflect.EnumDescriptor, n protoreflect.EnumNumber) 
 		w.out = append(append(append(w.out, '"'), v.Name()...), '"')
 	}
 }
-
-// timestamp writes a google.protobuf.Timestamp, the one well-known type that most
-// records have, as RFC 3339 text. It writes nothing and returns false if the time
-// is invalid or outside the years 1 to 9999.
-func (w *writer) timestamp(spans []span) bool {
-	var parts [2]uint64 // the fields seconds and nanos, whose indexes are 0 and 1
-	for _, s := range spans {
-		parts[s.field%2] = s.number
-	}
-	seconds, fraction, unit := int64(parts[0]), int64(int32(parts[1])), int64(1e9)
-	if seconds < firstSecond || seconds > lastSecond || fraction < 0 || fraction >= unit {
-		return false
-	}
-	// Print 0, 3, 6 or 9 decimals, as protojson does.
-	for unit > 1 && fraction%1000 == 0 {
-		fraction, unit = fraction/1000, unit/1000
-	}
-	w.moment(seconds, fraction, logical{timestamp, unit}) // the fraction counts in 1/unit seconds
-	return true
-}

@@ -22,10 +22,14 @@ type Side struct {
 	// Doubt is why data that looks like the wire format doesn't decode, if nothing says that it must have a schema.
 	// The data may have none, so this is no failure, and the other fields are empty.
 	Doubt *Error
+	// PackedAny is why the JSON has the content of a Protobuf Any in base64, where a search can't look into it. It
+	// names the type of the first such Any.
+	PackedAny *Error
 
 	// IsFromFile means that the schema is a Plain one, which has no ID. Only then are the next two fields set.
 	IsFromFile bool
-	// LooksFramed means that the data begins like the wire format of a registry, and has an Err or also decodes without that frame.
+	// LooksFramed means that the data begins like the wire format of a registry, and either has an Err, or fits
+	// the schema both with and without that frame.
 	LooksFramed bool
 	// HasUnknownFields means that the JSON leaves out Protobuf fields that the schema doesn't have.
 	HasUnknownFields bool

@@ -2,11 +2,12 @@
 //
 // "Framed" data is Avro, Protobuf or JSON in the wire format of Confluent's Schema Registry, which names its schema.
 // The schemas come from the records of the registry's topic, or from an export; no registry is asked.
-// "Plain" data is Avro or Protobuf without a frame, whose schema the user gives as a File.
+// "Plain" data is Avro or Protobuf whose schema the user gives as Files. It usually has no frame.
 package schemas
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -67,6 +68,7 @@ func parseSubject(s string) subject {
 // Registry holds the schemas of a registry. Once it is filled, several goroutines
 // may use it. A schema is compiled at its first use.
 type Registry struct {
+	ctx           context.Context
 	versions      map[subject]map[int32]*stored
 	byID          map[int32][]*stored // of all contexts, oldest first
 	byGUID        map[guid][]*stored
@@ -77,9 +79,9 @@ type Registry struct {
 	compiledCache compiledCache
 }
 
-// NewRegistry returns an empty registry.
-func NewRegistry() *Registry {
-	return &Registry{versions: map[subject]map[int32]*stored{}, byID: map[int32][]*stored{}, byGUID: map[guid][]*stored{}, byName: map[string][]*stored{}}
+// NewRegistry returns an empty registry. Once ctx ends, it no longer waits for a schema to compile.
+func NewRegistry(ctx context.Context) *Registry {
+	return &Registry{ctx: ctx, versions: map[subject]map[int32]*stored{}, byID: map[int32][]*stored{}, byGUID: map[guid][]*stored{}, byName: map[string][]*stored{}}
 }
 
 // Apply replays one record of the registry's topic, as KafkaStoreMessageHandler

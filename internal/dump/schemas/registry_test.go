@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"context"
 	"crypto/md5" //nolint:gosec // as in guid.go
 	"encoding/binary"
 	"fmt"
@@ -23,7 +24,7 @@ func registered(subject string, version, id int, schema, more string) entry {
 }
 
 func replay(entries ...entry) *Registry {
-	r := NewRegistry()
+	r := NewRegistry(context.Background())
 	for _, e := range entries {
 		r.Apply([]byte(e.key), append([]byte(nil), e.value...))
 	}
@@ -160,7 +161,7 @@ func TestWhichDataWithoutASubjectRaisesADoubt(t *testing.T) {
 
 func TestImport(t *testing.T) {
 	page := `[{"subject":"t-value","version":%d,"id":%[1]d,"schema":"\"int\""}]` + "\n"
-	r := NewRegistry()
+	r := NewRegistry(t.Context())
 	if n, err := r.Import(strings.NewReader(fmt.Sprintf(page, 1) + fmt.Sprintf(page, 2))); n != 2 || err != nil || shown(Sources{Registry: r}.Decoder("t", false), framed(2, "\x0e")) != "7" {
 		t.Errorf("two pages: %d schemas, %v", n, err)
 	}

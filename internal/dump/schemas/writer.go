@@ -16,8 +16,9 @@ type writer struct {
 	readPosition  int // an error reports it as the place of the fault
 	out           []byte
 	depth         int
-	isStrict      bool // refuse what no serializer writes, even if a deserializer accepts it
-	hasExtraBytes bool // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
+	isStrict      bool   // refuse what no serializer writes, even if a deserializer accepts it
+	hasExtraBytes bool   // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
+	packedAny     *Error // why the first Any that is written in base64 couldn't be unpacked
 
 	protobuf protobufState
 }
@@ -28,6 +29,7 @@ func (w *writer) reset(data []byte) {
 	w.out = w.out[:0]
 	w.depth = 0
 	w.hasExtraBytes = false
+	w.packedAny = nil
 }
 
 func (w *writer) fail(format string, args ...any) *Error {

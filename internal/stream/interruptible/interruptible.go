@@ -1,5 +1,5 @@
-// Package interruptible lets a run end although it is blocked on a pipe or a terminal. A blocking system call can't be
-// cancelled, so each one is made by a goroutine with its own buffer, which the caller can leave behind.
+// Package interruptible lets a run end although it is blocked on a pipe or a terminal, or busy in a library. Such calls
+// can't be cancelled, so each one is made by a goroutine with its own buffer, which the caller can leave behind.
 package interruptible
 
 import (
@@ -30,6 +30,27 @@ func start(call func([]byte) (int, error), buffer []byte) <-chan result {
 		done <- result{n, err}
 	}()
 	return done
+}
+
+// Call returns the result of a function that can't be cancelled, or the error of ctx as soon as that ends. The function
+// then runs on, so it must not change anything that the caller still uses.
+func Call[T any](ctx context.Context, function func() (T, error)) (none T, err error) {
+	if err := ctx.Err(); err != nil {
+		return none, err
+	}
+	var value T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		value, err = function()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return value, err
+	case <-ctx.Done():
+		return none, ctx.Err()
+	}
 }
 
 // Open opens a file or a pipe. For a pipe, the end of ctx ends both the wait for a writer, and each read.

@@ -55,3 +55,18 @@ func TestTheLastMessageOfARunIsWritten(t *testing.T) {
 		}
 	})
 }
+
+func TestCallLeavesABusyFunctionBehind(t *testing.T) {
+	if n, err := Call(t.Context(), func() (int, error) { return 7, io.EOF }); n != 7 || !errors.Is(err, io.EOF) {
+		t.Errorf("got %d, %v", n, err)
+	}
+	ctx, interrupt := context.WithCancel(t.Context())
+	_, err := Call(ctx, func() (int, error) {
+		interrupt()
+		<-t.Context().Done()
+		return 7, nil
+	})
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+}
