@@ -141,3 +141,30 @@ func TestANullSideIsNeverUndecoded(t *testing.T) {
 		t.Error("a tombstone has an undecoded value")
 	}
 }
+
+func TestASearchIsIncompleteIfItCannotLookIntoAnAny(t *testing.T) {
+	const schema = `import "google/protobuf/any.proto"; message M { optional google.protobuf.Any any = 1; optional int32 n = 2; }`
+	const known, unknown = "\x0a\x09\x0a\x03x/M\x12\x02\x10\x07", "\x0a\x09\x0a\x03x/U\x12\x02\x10\x07"
+	log := logOf(
+		batchtest.NewBatch(0, 0, batchtest.KV("a", known), batchtest.KV("b", unknown)),
+		batchtest.NewBatch(2, 0, batchtest.KV("c", unknown)),
+	)
+	dir := sample(t, changes{"0.log": log, "m.proto": []byte(schema)})
+	const reason = `value, byte 9: an Any of the type "U" can't be unpacked: the schema doesn't define it`
+	for settings, want := range map[string]PackedAnys{
+		"value=absent":          {2, 1, reason},
+		"grep=absent":           {2, 1, reason},
+		"value=absent redacted": {2, 1, ""},
+		"value=absent key=c":    {1, 2, reason},
+		"value=x/":              {}, // no match is missed
+		"key=a":                 {},
+		"%s":                    {},
+	} {
+		o := optionsOf(t, settings)
+		o.ValueSchema.Paths = []string{fileIn(dir, "m.proto")}
+		got := dumpOf(t, o, nil, fileIn(dir, "0.log")).summaries[0].Decoding
+		if got.PackedAnys != want || got.IsIncomplete != (want.Records > 0) {
+			t.Errorf("%s: got %+v", settings, got)
+		}
+	}
+}
