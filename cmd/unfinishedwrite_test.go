@@ -70,7 +70,8 @@ func TestOnlyAnUnfinishedWritePassesBeforePreallocatedZeros(t *testing.T) {
 			v.drawnLog = drawLog(v.dice)
 			v.bases = v.bases[:len(v.batches)] // the newest log has batches
 			v.partition = v.write(t)
-			logDir := killed(t, filepath.Dir(v.partition))
+			killed(t, v.partition)
+			logDir := filepath.Dir(v.partition)
 			value := unfinishedValue + strings.Repeat("v", 600+v.dice.IntN(2000))
 			batch := batchtest.NewBatch(v.end(), 1_800_000_000_000, batchtest.KV("key", value)).Encode()
 			v.edit(v.newest(), ".log", func(log []byte) []byte { return append(log, end.apply(v, batch, len(log))...) })

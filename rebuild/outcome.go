@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/outcome"
 )
 
@@ -14,17 +16,18 @@ import (
 
 // lostIn returns the proved losses of a segment.
 func (in *input) lostIn(base int64) []finding.Finding {
-	return in.store.Lacking(in.partition, in.partition.OffsetsOf(base)).Proved()
+	return assess.In(in.store).MissingIn(in.partition, in.partition.OffsetsOf(base)).Proved()
 }
 
 // addLacks adds the offsets that are missing next to a log to Plan.Lost. It comes after all decisions about the files, which only
 // depend on the losses that the old indexes show.
 func (run *partitionRun) addLacks(plan *Plan, s *scan) {
 	isReadToEnd := s.offsetFault == nil && (s.damagedBytes == nil || s.damagedBytes.Severity < finding.Error)
-	if !run.readsPartition || !isReadToEnd {
+	isTarget := run.readsPartition || run.store.IsNamed(s.segment.Log)
+	if !isTarget || !isReadToEnd {
 		return
 	}
-	for _, lack := range run.store.LackingAround(run.partition, plan.BaseOffset, s.endOffset) {
+	for _, lack := range assess.In(run.store).MissingBeside(run.partition, s.segment.Log, s.endOffset, offsets.All) {
 		if !slices.ContainsFunc(plan.Lost, func(f finding.Finding) bool { return f.Offset == lack.Offset }) {
 			plan.Lost = append(plan.Lost, lack)
 		}

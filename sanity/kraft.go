@@ -38,6 +38,7 @@ func (p *partitionCheck) metadataStart() {
 		reached = max(reached, e.ParsedName.BaseOffset)
 	}
 	if reached >= log.BaseOffset {
+		p.reportEmptyMetadataHead(reached)
 		return
 	}
 	f := finding.At(finding.MetadataGap, log.Log.Path)
@@ -46,6 +47,21 @@ func (p *partitionCheck) metadataStart() {
 	f.Message = fmt.Sprintf("offsets %d to %d are missing: the log begins at %d, and no checkpoint covers them", reached, log.BaseOffset-1, log.BaseOffset)
 	f.Broker = "the node does not start: IllegalStateException, Inconsistent snapshot state"
 	f.Detail.LogStart = new(log.BaseOffset)
+	p.report.add(f)
+}
+
+// reportEmptyMetadataHead reports the offsets from reached on that only empty logs cover. No batch precedes that gap, so
+// the check of the batches doesn't see it.
+func (p *partitionCheck) reportEmptyMetadataHead(reached int64) {
+	logs := p.listing.Logs()
+	first := slices.IndexFunc(logs, func(log logdir.Entry) bool { return log.Size > 0 })
+	if first <= 0 || reached >= logs[first].ParsedName.BaseOffset {
+		return
+	}
+	f := finding.At(finding.MetadataGap, logs[first].Path)
+	f.Position, f.EndPosition = 0, 0
+	f.Offset, f.LastOffset = reached, logs[first].ParsedName.BaseOffset-1
+	f.Message = fmt.Sprintf("offsets %d to %d are missing: the earlier logs are empty, and no checkpoint covers them", f.Offset, f.LastOffset)
 	p.report.add(f)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dump/kafkatool"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -85,7 +86,7 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]fault) {
 // isTornBeforeZeros reports whether a batch only seems to have its full length, so that it must be left out like any torn batch.
 // damage may be nil.
 func (r *run) isTornBeforeZeros(log *logdir.Entry, damage *recordbatch.CorruptError) bool {
-	return damage != nil && r.store.IsTornBeforeZeros(log.Partition(), log, new(finding.FromCorrupt(damage)))
+	return damage != nil && assess.In(r.store).IsTornBeforeZeros(log.Partition(), log, new(finding.FromCorrupt(damage)))
 }
 
 // reported remembers the position of the first damage that the dump has reported. An incomplete last

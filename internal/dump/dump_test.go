@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -36,7 +37,8 @@ type recorder struct {
 	messages  []byte
 	failure   error
 	summaries []Summary
-	read      int64 // bytes
+	read      int64                 // bytes
+	absent    func() assess.Absence // nil if the test needs none
 }
 
 func (r *recorder) ReportIfError(err error) { r.failure = errors.Join(r.failure, err) }
@@ -57,6 +59,14 @@ func (r *recorder) ReportOmissions(all ...store.Omission) {
 	}
 }
 
+func (r *recorder) TakeMissingPartitions() ([]finding.Finding, []store.Omission) {
+	if r.absent == nil {
+		return nil, nil
+	}
+	absence := r.absent()
+	return absence.Lost, absence.Unproven
+}
+
 func (r *recorder) Flush() {}
 
 func (r *recorder) Findings(list ...finding.Finding) {
@@ -74,6 +84,7 @@ func dumpOf(t testing.TB, o *Options, reading ratelimit.Reading, paths ...string
 	t.Helper()
 	var out bytes.Buffer
 	r, s := &recorder{Writer: &out, Stringer: &out, json: o.Format == JSON}, storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, paths...)
+	r.absent = func() assess.Absence { return assess.In(s).Absent(o.Needs()) }
 	rows, err := Run(t.Context(), s, r, o)
 	if err != nil {
 		t.Fatal(err)

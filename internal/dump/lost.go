@@ -1,61 +1,54 @@
 package dump
 
 import (
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
-// dump collects gaps in the offsets in r.gaps, and then asks the store whether the partition's other files prove that
-// records were lost there.
+// A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a dump asks what is
+// missing beside each log that it has read, and reports that after the partition, or after a named file.
 
-// noteGapsAround remembers the gaps around a log that was read up to its end. end is the offset after its
-// last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
-func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
-	// Only the logs that a broker serves count, and not a .deleted one, for example. The map is nil for a named file.
-	if r.servedInDir[log.Name] {
-		r.gaps = append(r.gaps, evidence.GapsAround(log.Partition(), log.ParsedName.BaseOffset, end)...)
+// withLosses dumps some files of a view, and then reports what is missing beside the logs among them.
+func (r *run) withLosses(v *logdir.View, dumpFiles func()) {
+	r.loaded = v.Loaded()
+	dumpFiles()
+	if r.stopReason() == nil {
+		r.reportLosses(r.missing)
 	}
+	r.loaded, r.missing = nil, nil
 }
 
-// reportLosses reports the records that the dump of a partition would have shown if they hadn't
-// been lost, and the gaps that leave this in doubt.
-func (r *run) reportLosses(p *logdir.Partition) {
-	wanted := r.wantedOffsets()
-	if hasNoLog := len(r.servedInDir) == 0; hasNoLog {
-		r.gaps = append(r.gaps, offsets.All)
-	}
-	gaps := offsets.Union(r.gaps...).Within(wanted)
-	r.gaps = nil
+// noteMissingBeside remembers what is missing next to a log that was read up to its end. end is the offset after its last batch.
+func (r *run) noteMissingBeside(log *logdir.Entry, end int64) {
 	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.
-	if len(gaps) == 0 || p.Unread() != nil || r.stopReason() != nil {
-		return
-	}
-	for _, f := range r.store.Lacking(p, offsets.Span{First: gaps[0].First, Last: gaps[len(gaps)-1].Last}) {
-		if gaps.Touches(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
-			r.sink.isIncomplete = r.sink.isIncomplete || f.Code != finding.RecordsMissing
-			r.sink.flushRows()
-			r.sink.report(f)
-		}
+	if r.loaded != nil && r.loaded.Unread() == nil && r.stopReason() == nil {
+		r.missing = append(r.missing, assess.In(r.store).MissingBeside(r.loaded, log, end, r.wantedOffsets())...)
 	}
 }
 
-// reportMissingPartitions reports the chosen partitions that have had records in a log dir, but have no directory there.
-func (r *run) reportMissingPartitions(d *logdir.Dir) {
-	if r.stopReason() != nil {
-		return
+// reportLosses reports the records that the dump would have shown if they hadn't been lost, and the gaps that leave this in doubt.
+func (r *run) reportLosses(missing []finding.Finding) {
+	for _, f := range missing {
+		r.sink.isIncomplete = r.sink.isIncomplete || f.Code != finding.RecordsMissing
+		r.sink.flushRows()
+		r.sink.report(f)
 	}
-	lost, unproven := r.store.MissingPartitions(d)
-	for _, f := range lost {
-		if f.LastOffset >= r.FromOffset && f.Offset <= r.ToOffset {
-			r.sink.flushRows()
-			r.sink.report(f)
-		}
+}
+
+// Needs says on which data the dump depends.
+func (o *Options) Needs() assess.Needs {
+	return assess.Needs{Offsets: new(o.wantedOffsets()), ListsRecords: true}
+}
+
+// reportMissingPartitions reports the chosen partitions that have had records, but have no directory or no log.
+func (r *run) reportMissingPartitions() {
+	if r.stopReason() == nil {
+		lost, unproven := r.sink.out.TakeMissingPartitions()
+		r.reportLosses(lost)
+		r.reportOmissions(unproven...)
 	}
-	r.reportOmissions(unproven...)
 }
 
 // reportRemoteRecords says which offsets of a partition are only in tiered storage. The result is incomplete if the user has

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -49,8 +50,9 @@ func TestADumpNamesTheMissingPartitions(t *testing.T) {
 
 func TestADumpIntoAClosedPipeReportsNoMissingPartition(t *testing.T) {
 	logDir := filepath.Dir(sample(t, listing(30, "version=0\nbroker.id=1\n")))
-	out := &recorder{Writer: new(failing)}
-	_, err := Run(t.Context(), storetest.Open(t, logDir), out, optionsOf(t, "%o"))
+	s := storetest.Open(t, logDir)
+	out := &recorder{Writer: new(failing), absent: func() assess.Absence { return assess.In(s).Absent(assess.Needs{}) }}
+	_, err := Run(t.Context(), s, out, optionsOf(t, "%o"))
 	if !errors.Is(err, errClosed) || len(out.messages) > 0 {
 		t.Errorf("got %v, with the messages:\n%s", err, out.messages)
 	}

@@ -10,7 +10,8 @@ import (
 
 func TestWhichFindingsCountAsDamageOfAFile(t *testing.T) {
 	dir := sample(t, changes{"0.log.cleaned": logOf(batchAt(0))})
-	p := storetest.Open(t, dir).Targets()[0].Partition
+	inputs := storetest.Open(t, dir)
+	p := inputs.Targets()[0].Partition
 	log, leftover := p.Segments[0].Log, &p.Leftovers[0]
 	for _, c := range []struct {
 		name          string
@@ -29,8 +30,7 @@ func TestWhichFindingsCountAsDamageOfAFile(t *testing.T) {
 			"alone":     func(s *sink, list []finding.Finding) { must(t, s.finding(&list[0])) },
 			"in a list": (*sink).faults,
 		} {
-			s := sink{out: new(recorder), entry: c.file, summary: new(Summary), isNamed: func(*logdir.Entry) bool { return false }}
-			s.rate = func(*logdir.Partition, *logdir.Entry, *finding.Finding) {}
+			s := sink{out: new(recorder), entry: c.file, summary: new(Summary), store: inputs}
 			list := []finding.Finding{finding.At(c.code, c.file.Path)}
 			list[0].Severity = c.before
 			report(&s, list)

@@ -153,7 +153,7 @@ func (log *coordinatorLog) replay(ctx context.Context) []txnstate.State {
 		return nil
 	}
 	targets := []*logdir.Target{{Path: log.Path, Partition: now}}
-	result, err := txnstate.Load(ctx, targets, typed.Newest, func(f finding.Finding) { damaged = damaged || hidesRecords(&f) })
+	result, err := txnstate.Load(ctx, targets, typed.Newest, nil, func(f finding.Finding) { damaged = damaged || hidesRecords(&f) })
 	if err != nil || damaged || result.Skipped > 0 {
 		return nil
 	}

@@ -7,6 +7,8 @@ import (
 	"iter"
 	"math"
 
+	"github.com/kafsck/kafsck/internal/assess"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/index/simulate"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
@@ -19,6 +21,7 @@ type Simulation struct {
 	Results           []simulate.Simulation
 	Smallest, Largest int64                // the sizes of the smallest and the largest batch, in bytes
 	MaxIndexSize      store.Setting[int64] // the partition's segment.index.bytes
+	Findings          []finding.Finding    // about the headers of the logs, and the offsets that are missing beside them
 }
 
 // ConfigureSimulation sets the options that the store for Simulate needs. A simulation reads only logs, so a path that
@@ -30,7 +33,7 @@ func ConfigureSimulation(o *store.Options) {
 
 // Simulate yields a Simulation for each .log that the user has selected, with one result for each of intervals, which
 // are values of index.interval.bytes. If segmentBytes is positive, it yields one for each whole partition instead,
-// with that value as segment.bytes. Damage is yielded as a *recordbatch.CorruptError. The sequence continues after
+// with that value as segment.bytes. The sequence continues after
 // an error, unless the run was cancelled.
 func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentBytes int64) iter.Seq2[*Simulation, error] {
 	return func(yield func(*Simulation, error) bool) {
@@ -39,13 +42,13 @@ func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentByt
 			logs := (&logdir.Partition{Segments: segments}).Logs()
 			simulated := func(name string, logs []logdir.Entry) bool {
 				settings := simulatedSettings{intervals, segmentBytes, s.Config(v.Partition).MaxIndexSize}
-				return simulateLogs(v, name, logs, settings, yield)
+				return simulateLogs(ctx, s, v, name, logs, settings, yield)
 			}
 			switch {
 			case t.File != nil && t.File.ParsedName.Kind != logdir.KindLog:
 				return yield(nil, fmt.Errorf("%s: --simulate needs a .log or a partition", t.Path))
 			case len(logs) == 0: // only an error if the user named this partition, and not its log dir
-				return t.LogDir != nil || yield(nil, fmt.Errorf("%s: contains no .log file", t.Path))
+				return t.LogDir != nil || yield(nil, assess.In(s).RateNoLog(v.Partition, fmt.Errorf("%s: contains no .log file", t.Path)))
 			case segmentBytes > 0 && t.File == nil:
 				return simulated(v.Path, logs)
 			}
@@ -67,7 +70,7 @@ type simulatedSettings struct {
 }
 
 // simulateLogs yields one simulation for the batches of all given logs, and returns whether to continue.
-func simulateLogs(v *logdir.View, name string, logs []logdir.Entry, settings simulatedSettings, yield func(*Simulation, error) bool) bool {
+func simulateLogs(ctx context.Context, from *store.Store, v *logdir.View, name string, logs []logdir.Entry, settings simulatedSettings, yield func(*Simulation, error) bool) bool {
 	var simulators []*simulate.Simulator
 	for _, interval := range settings.intervals {
 		simulators = append(simulators, simulate.New(simulate.Rule{
@@ -78,10 +81,15 @@ func simulateLogs(v *logdir.View, name string, logs []logdir.Entry, settings sim
 	}
 	s := &Simulation{Smallest: math.MaxInt64, MaxIndexSize: settings.maxIndexSize}
 	previousLastOffset := int64(-1)
-	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, Headers: true, IsLastRead: true}) {
+	mayBeCompacted := func() bool { return from.Compaction(v.Partition).Possible() }
+	for step, err := range assess.In(from).Scan(ctx, v, logdir.ScanOptions{Logs: logs, Headers: true, IsLastRead: true}, mayBeCompacted) {
 		if err != nil && (!yield(nil, err) || errors.Is(err, context.Canceled)) {
 			return false
 		}
+		if step.Finding != nil {
+			s.Findings = append(s.Findings, *step.Finding)
+		}
+		b := step.Batch
 		if b == nil {
 			continue
 		}

@@ -32,7 +32,13 @@ func TestWhatIsSimulated(t *testing.T) {
 func TestSimulationContinuesAfterDamage(t *testing.T) {
 	d := newLogDir(t)
 	d.must(os.Truncate(d.path("0.log"), batchBytes+5))
-	if got := outline(Simulate(t.Context(), d.open("t-0"), []int64{100}, 0), simulatedFile); got != "error 0.log 4.log" {
+	withFirstFault := func(s *Simulation) string {
+		if s.Findings == nil {
+			return simulatedFile(s)
+		}
+		return simulatedFile(s) + ":" + string(s.Findings[0].Code)
+	}
+	if got := outline(Simulate(t.Context(), d.open("t-0"), []int64{100}, 0), withFirstFault); got != "0.log:log-torn-tail 4.log" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // unrecognisable bytes that follow directly. When the scan gets to those, Damage returns nil.
 //
 // An incomplete batch or zeros at the end of the log are an error here too. The caller passes the finding to
-// store.Store.Rate, which knows whether a crash or a running broker explains it.
+// an Assessor, which knows whether a crash or a running broker explains it.
 func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *finding.Finding {
 	defer func() { w.afterFault = true }()
 	if e.EndPosition <= w.reportedTo {

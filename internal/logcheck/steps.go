@@ -182,6 +182,13 @@ func Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompac
 	}
 }
 
+// Assessor knows what the findings about a log mean where that log is. Package assess implements it. The readers that the
+// store needs itself can't import that package, so a command hands it to them.
+type Assessor interface {
+	Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompacted func() bool) iter.Seq2[Step, error]
+	Rate(p *logdir.Partition, log *logdir.Entry, f *finding.Finding)
+}
+
 // End returns the offset after the last intact batch of a partition. A misplaced batch counts where it belongs, if that
 // is known. End reads only the end of the newest log, as far as its index allows.
 func End(ctx context.Context, v *logdir.View) (end int64, err error) {

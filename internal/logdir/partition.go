@@ -3,6 +3,7 @@ package logdir
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -278,6 +279,18 @@ func (p *Partition) OffsetsOf(base int64) offsets.Span {
 		return offsets.Span{First: base, Last: next - 1}
 	}
 	return offsets.Span{First: base, Last: offsets.All.Last}
+}
+
+// LogsWith yields the logs whose OffsetsOf overlap a span, in order.
+func (p *Partition) LogsWith(span offsets.Span) iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) {
+		first := sort.Search(len(p.Segments), func(i int) bool { return p.OffsetsOf(p.Segments[i].BaseOffset).Last >= span.First })
+		for _, s := range p.Segments[first:] {
+			if s.BaseOffset > span.Last || s.Log != nil && !yield(s.Log) {
+				return
+			}
+		}
+	}
 }
 
 // NextBaseOffset returns the base offset of the first segment with a log after base, −1 if

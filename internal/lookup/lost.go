@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
@@ -51,19 +51,16 @@ func endsOfShortLogs(r *Result) (ends []int64) {
 }
 
 // addLosses adds a finding for each loss of records that may have changed the answer, or that explains a finding about
-// an index. If the user has named one log, only such a finding is a reason to look at the rest of the partition.
+// an index.
 func (p *Partition) addLosses(r *Result, isNamedLog bool) {
 	var losses []finding.Finding
 	for _, f := range r.Findings {
 		if finding.SuggestsLongerLog(f) {
 			base := logdir.ParseName(filepath.Base(f.File)).BaseOffset
-			losses = append(losses, p.store.Lacking(p.listing, p.listing.OffsetsOf(base)).Proved()...)
+			losses = append(losses, assess.In(p.store).MissingIn(p.listing, p.listing.OffsetsOf(base)).Proved()...)
 		}
 	}
-	if isNamedLog && len(losses) == 0 {
-		return
-	}
-	skipped := p.skippedLosses(r)
+	skipped := p.skippedLosses(r, isNamedLog)
 	r.Lost = skipped.Proved() != nil
 	r.MayBeLost = skipped != nil && !r.Lost
 	losses = append(losses, skipped...)
@@ -73,14 +70,19 @@ func (p *Partition) addLosses(r *Result, isNamedLog bool) {
 }
 
 // skippedLosses returns the proved and the possible losses that may have changed the answer. One loss may occur several times.
-func (p *Partition) skippedLosses(r *Result) (losses store.Lacks) {
+// A named log only answers for the offsets up to the next log.
+func (p *Partition) skippedLosses(r *Result, isNamedLog bool) (losses assess.Lacks) {
 	skipped := endsOfShortLogs(r)
 	if offset, ok := offsetBeforeAnswer(r); ok {
 		skipped = append(skipped, offset)
 	}
 	for _, offset := range skipped {
-		if evidence.HasReached(p.listing, offset) { // some file shows that the offset was once written
-			losses = append(losses, p.store.Lacking(p.listing, offsets.Span{First: offset, Last: offset})...)
+		wanted := offsets.Span{First: offset, Last: offset}
+		switch first := &p.Segments[0]; {
+		case isNamedLog && offset >= first.BaseOffset:
+			losses = append(losses, assess.In(p.store).MissingBeside(p.listing, first.Log, offset, wanted)...)
+		case !isNamedLog && evidence.HasReached(p.listing, offset): // some file shows that the offset was once written
+			losses = append(losses, assess.In(p.store).MissingIn(p.listing, wanted)...)
 		}
 	}
 	return losses

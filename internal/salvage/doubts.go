@@ -3,21 +3,30 @@ package salvage
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // This file says what the result lacks, and what that means for the exit code. An offset without a batch only counts as lost
 // if it is next to damage, or if other files prove it, because compaction also removes whole batches.
 
-// lacking returns what sanity-check reports about offsets that a replica doesn't have. That needs a whole partition, and not
-// a selection of its segments.
-func (j *Job) lacking(replica *Replica, span offsets.Span) store.Lacks {
-	if replica.partition == nil || replica.filter != nil || span.First > span.Last {
+// lacking returns what sanity-check reports about offsets that a replica doesn't have. That needs a whole partition or
+// named logs, and not a selection by flags.
+func (j *Job) lacking(replica *Replica, span offsets.Span) (lacks assess.Lacks) {
+	p := replica.listing()
+	switch {
+	case p == nil || replica.filter != nil || span.First > span.Last:
 		return nil
+	case replica.partition != nil:
+		return assess.In(j.store).MissingIn(p, span)
 	}
-	return j.store.Lacking(replica.partition, span)
+	for log := range p.LogsWith(span) {
+		if j.store.IsNamed(log) {
+			lacks = append(lacks, assess.In(j.store).MissingBeside(p, log, span.First, span)...)
+		}
+	}
+	return lacks
 }
 
 // beginAtLostOffsets makes the offsets that the first replica has lost before its first segment a hole too.
@@ -59,7 +68,7 @@ func (r *run) reportHole(h hole) {
 func (r *run) outcome() outcome.Outcome {
 	s := &r.report.summary
 	hasFailed := r.hasUnreadFile || r.report.leftUnchecked || r.readErrors() != nil || r.unknownOutcomes
-	damagedRanges := s.Left.Ranges - r.report.doubtfulRanges
+	damagedRanges := s.Left.Ranges - r.report.doubtfulRanges - r.report.unfinishedBatches
 	isDamaged := r.hasLostEnd || damagedRanges+s.Conflicts+s.Gaps+s.Healed+s.Markers+s.Assumed > 0
 	isInDoubt := s.MayLackSegments || r.report.doubtfulRanges > 0
 	return max(outcome.Failed.If(hasFailed), outcome.Damage.If(isDamaged), outcome.Incomplete.If(isInDoubt))

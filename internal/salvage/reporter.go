@@ -22,10 +22,11 @@ type reporter struct {
 	err     error             // the first error of tell, after which only the totals are kept
 	summary Summary
 	// leftUnchecked means that a batch was left out because of kafsck's own limits, although it may be intact.
-	leftUnchecked  bool
-	doubtfulRanges int64         // the ranges of summary.Left that may never have had a batch
-	firstGap       *offsets.Span // nil if no offset is lost
-	end            int64         // the offset after the last batch that was copied
+	leftUnchecked     bool
+	doubtfulRanges    int64         // the ranges of summary.Left that may never have had a batch
+	unfinishedBatches int64         // those that a broker had not finished writing, which are no damage
+	firstGap          *offsets.Span // nil if no offset is lost
+	end               int64         // the offset after the last batch that was copied
 
 	// These events aren't reported yet, because the next batch may extend them.
 	openSalvaged *Salvaged
@@ -160,8 +161,11 @@ func (r *reporter) flushLeft(replica int) {
 	switch {
 	case l.Reason == Duplicate:
 		r.summary.Duplicates.add(l)
-	case !Lossless(l.Reason): // the bytes may have held records that are now lost
+	case l.MayHoldRecords():
 		r.summary.Left.add(l)
+	}
+	if l.IsUnfinishedBatch {
+		r.unfinishedBatches++
 	}
 	if l.IsDoubt {
 		r.doubtfulRanges++

@@ -265,7 +265,7 @@ func checkSalvage(t *testing.T, dir string, p *batchtest.Partition, segment int,
 	if !slices.EqualFunc(got, want, bytes.Equal) {
 		t.Errorf("segment %d: %d batches, want %d", segment, len(got), len(want))
 		for _, l := range r.left {
-			if !Lossless(l.Reason) {
+			if l.MayHoldRecords() {
 				t.Logf("left %+v", *l)
 			}
 		}

@@ -4,7 +4,10 @@ import (
 	"errors"
 	"hash/maphash"
 	"io/fs"
+	"iter"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -186,4 +189,51 @@ func (s *Store) CoverageOfMember(ref logdir.PartitionRef) Coverage {
 // CoverageOfUnread is Coverage for one of the Unread files.
 func (s *Store) CoverageOfUnread(file Unread) Coverage {
 	return s.audited(func(a *audit) { a.stray(file.stray) })
+}
+
+// IndexesOfMissingLogs counts the indexes that are left of the segments whose .log some findings report as missing.
+func (s *Store) IndexesOfMissingLogs(findings []finding.Finding) (indexes int64) {
+	basesIn := map[string][]int64{}
+	for i := range findings {
+		if f := &findings[i]; f.Code.IsLack() {
+			dir := filepath.Dir(f.File)
+			basesIn[dir] = append(basesIn[dir], logdir.ParseName(filepath.Base(f.File)).BaseOffset)
+		}
+	}
+	for dir, bases := range basesIn {
+		p, err := s.fs.Partition(dir)
+		if err != nil {
+			continue
+		}
+		for _, base := range bases {
+			if i, found := p.FindSegment(base); found && p.Segments[i].Log == nil {
+				indexes += int64(len(p.Segments[i].Indexes()))
+			}
+		}
+	}
+	return indexes
+}
+
+// PartitionsWithoutLog yields the named partitions that have no .log, and those chosen ones of the log dirs that are among
+// the needed. If the inventory has a log of a partition, it isn't listed again.
+func (s *Store) PartitionsWithoutLog(isNeeded func(logdir.PartitionDir) bool) iter.Seq[*logdir.Partition] {
+	isLog := func(name string) bool { return strings.HasSuffix(name, logdir.KindLog.String()) }
+	return func(yield func(*logdir.Partition) bool) {
+		for _, t := range s.targets {
+			if t.Partition != nil && t.Partition.Newest() == nil && !yield(t.Partition) {
+				return
+			}
+			if t.LogDir == nil {
+				continue
+			}
+			for _, ref := range s.Filter().Select(t.LogDir.Partitions) {
+				if !isNeeded(ref.ParsedName) || slices.ContainsFunc(s.inventory.names[filepath.Clean(ref.Path)], isLog) {
+					continue
+				}
+				if p, err := ref.Open(); err == nil && p.Newest() == nil && !yield(p) {
+					return
+				}
+			}
+		}
+	}
 }

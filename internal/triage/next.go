@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/outcome"
@@ -80,7 +81,7 @@ func lossesBesideNamedIndexes(s *store.Store, all []*finding.Finding) (losses []
 			continue
 		}
 		p := t.File.Partition()
-		for _, loss := range s.Lacking(p, p.OffsetsOf(t.File.ParsedName.BaseOffset)).Proved() {
+		for _, loss := range assess.In(s).MissingIn(p, p.OffsetsOf(t.File.ParsedName.BaseOffset)).Proved() {
 			losses = append(losses, &loss)
 		}
 	}

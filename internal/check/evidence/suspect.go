@@ -14,20 +14,28 @@ import (
 // there is any reason to ask for that proof. They don't know whether compaction or retention
 // explains a gap.
 
-// GapsAround returns the offsets that may be lost next to one .log, which has the base offset base. end is the
-// offset after its last batch. The gap between two logs is returned for the earlier one, so only the first log
-// can have a gap before it. A gap after the last log has no known end, and reaches to offsets.All.Last.
-func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
-	if isFirstLog := base == p.NextBaseOffset(-1); isFirstLog && beganBefore(p, base) {
-		gaps = append(gaps, offsets.Span{First: 0, Last: base - 1})
+// GapBefore returns the offsets before the log with a base offset, if that is the first one, and something suggests that
+// there were others.
+func GapBefore(p *logdir.Partition, base int64) (gap offsets.Span, exists bool) {
+	isFirstLog := base == p.NextBaseOffset(-1)
+	return offsets.Span{First: 0, Last: base - 1}, isFirstLog && beganBefore(p, base)
+}
+
+// GapAfter returns the offsets that may be missing after the log with a base offset. end is the offset after its last batch.
+func GapAfter(p *logdir.Partition, base, end int64) (gap offsets.Span, exists bool) {
+	if next := p.NextBaseOffset(base); next >= 0 {
+		return offsets.Span{First: end, Last: next - 1}, next > end
 	}
-	switch next := p.NextBaseOffset(base); {
-	case next > end:
-		gaps = append(gaps, offsets.Span{First: end, Last: next - 1})
-	case next < 0 && HasReached(p, end):
-		gaps = append(gaps, offsets.Span{First: end, Last: offsets.All.Last})
-	}
-	return gaps
+	return offsets.Span{First: end, Last: offsets.All.Last}, HasReached(p, end)
+}
+
+// IsLeftByCleaner reports whether the gap after a segment can't be a proved loss, because the cleaner has passed it, and no
+// file of a segment reaches into it.
+func IsLeftByCleaner(p *logdir.Partition, s *logdir.Segment, gap offsets.Span, c Compaction) bool {
+	i, _ := p.FindSegment(s.BaseOffset)
+	isBeforeLog := i+1 < len(p.Segments) && p.Segments[i+1].Log != nil // and not before the indexes of a missing one
+	wasCleaned := c.Policy != PolicyDelete && gap.Last < c.Reach()
+	return wasCleaned && isBeforeLog && s.Log.Size > 0 && s.Manifest == nil && !indexReaches(s, gap.First)
 }
 
 // beganBefore reports whether an index file or a leader epoch begins before the first .log. That suggests a
@@ -62,9 +70,11 @@ func newestIndexReaches(p *logdir.Partition, offset int64) bool {
 	}
 	s := &p.Segments[len(p.Segments)-1]
 	// Indexes without their .log are reason enough to suspect a loss.
-	if s.Log == nil {
-		return true
-	}
+	return s.Log == nil || indexReaches(s, offset)
+}
+
+// indexReaches reports whether a segment has an index entry at or after an offset.
+func indexReaches(s *logdir.Segment, offset int64) bool {
 	// Read only the last slot of each index. In a trimmed index it has the highest offset. In a preallocated index it
 	// is zero and is ignored, because such an index doesn't count as proof.
 	last := logdir.Parse(s.Index, func(r io.ReaderAt, size int64) (indexfile.OffsetEntry, error) {

@@ -5,8 +5,7 @@ import (
 	"context"
 	"iter"
 
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logcheck"
 )
 
 // Options say how hard a Reader tries to recover damaged batches. With the zero value, it only
@@ -24,9 +23,9 @@ type Options struct {
 	// MayBeCompacted means that gaps in the offsets are normal, even if no batch shows signs of
 	// compaction.
 	MayBeCompacted bool
-	// Rate is store.Store.Rate. With it, the end of a log is no loss if sanity-check passes it. A repair leaves it nil, because it
-	// must also account for the bytes that recovery removes.
-	Rate func(*logdir.Partition, *logdir.Entry, *finding.Finding)
+	// With an Assessor, the end of a log is no loss if sanity-check passes it. A repair leaves it nil, because it must
+	// also account for the bytes that recovery removes.
+	Assessor logcheck.Assessor
 	// LookAhead reads the headers of each log before its batches, to find overlaps that are longer than the window.
 	LookAhead bool
 	// From lets the Reader skip the batches before this offset. It may still return some of them.

@@ -42,6 +42,8 @@ type Left struct {
 	Located bool `json:"-"`
 	// IsDoubt means that the range is zeros at the end of the log, which may or may not have replaced batches.
 	IsDoubt bool `json:"-"`
+	// IsUnfinishedBatch means that a range which is BeingWritten has a part of a batch, and not just unused space.
+	IsUnfinishedBatch bool `json:"-"`
 }
 
 // isDamage reports whether the range was read, and isn't an intact batch.

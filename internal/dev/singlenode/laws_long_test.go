@@ -63,7 +63,7 @@ func newDay(t *testing.T, seed uint64, moments ...string) *day {
 func (d *day) targets() []*logdir.Target { return storetest.Open(d.T, d.dir).Targets() }
 
 func (d *day) coordinatorStates() map[int64]txnstate.State {
-	result, err := txnstate.Load(d.ctx, d.targets(), typed.Newest, func(finding.Finding) {})
+	result, err := txnstate.Load(d.ctx, d.targets(), typed.Newest, nil, func(finding.Finding) {})
 	d.must(err)
 	states := map[int64]txnstate.State{}
 	for _, state := range result.States {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/similar"
@@ -52,6 +53,8 @@ type Options struct {
 	// Tapped, if not nil, has partitions that needn't be read. Result.Partitions leaves them out. It only fits a replay
 	// of all records, without History.
 	Tapped *Tapped
+	// Assessor, if not nil, rates the findings and adds the lost offsets. A caller that checks the logs itself needs none.
+	Assessor logcheck.Assessor
 }
 
 // choosingFlag returns the flag with which the user named a group.
@@ -91,7 +94,7 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	im := newImage(s.Version())
 	im.historyOf = o.History
 	hasReadWholeLogs := o.At == typed.Newest && !hasSingleFiles
-	visitor := im.visitor(o.At, hasReadWholeLogs, report)
+	visitor := im.visitor(o.At, hasReadWholeLogs, report).Assessed(o.Assessor, o.At)
 	if o.Tapped != nil {
 		visitor.Has = func(log *topiclog.Log) bool { return o.Tapped.moveInto(im, log) }
 	}

@@ -16,8 +16,9 @@ import (
 func compareDirs(t *testing.T, a, b string) (*Summary, []Range) {
 	t.Helper()
 	var ranges []Range
-	sides := storetest.Open(t, a, b).Targets()
-	summary, err := Replicas(t.Context(), sides[0], sides[1], Options{
+	from := storetest.Open(t, a, b)
+	sides := from.Targets()
+	summary, err := Replicas(t.Context(), from, sides[0], sides[1], Options{
 		Tell: func(r *Range) error { ranges = append(ranges, *r); return nil },
 	})
 	if err != nil {

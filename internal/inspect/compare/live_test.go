@@ -22,8 +22,9 @@ func TestReplicaThatIsInUse(t *testing.T) {
 	for _, live := range []bool{true, false} {
 		used, logs := locktest.Logs(t, live, batchtest.OneRecord(0), slices.Concat(batchtest.OneRecord(1), batchtest.OneRecord(2)[:50]))
 		reading := func(r io.ReaderAt) io.ReaderAt { return readThen{r, func() { _ = os.Remove(logs[1]) }} }
-		sides := storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, used, still).Targets()
-		s, err := Replicas(t.Context(), sides[0], sides[1], Options{})
+		from := storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, used, still)
+		sides := from.Targets()
+		s, err := Replicas(t.Context(), from, sides[0], sides[1], Options{})
 		if live && (err != nil || !s.Equal) || !live && err == nil {
 			t.Errorf("broker %v: %+v %v", live, s, err)
 		}

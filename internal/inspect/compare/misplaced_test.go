@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -16,7 +17,8 @@ import (
 func misplaced(t *testing.T, most int, dirs ...string) []*Shared {
 	t.Helper()
 	failed := func(err error) { t.Error(err) }
-	s, err := newSweep(t.Context(), openSets(t.Context(), storetest.Open(t, dirs...), failed), failed)
+	from := storetest.Open(t, dirs...)
+	s, err := newSweep(from, openSets(t.Context(), from, failed), failed, func(f finding.Finding) { t.Error(f.Message) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -219,7 +219,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	}
 	// The checksums only show a range of offsets, so read the logs there to find the first different record.
 	if result.verdict.Alarm() && result.first >= 0 && !result.byKeys {
-		if p.FirstDifference, err = result.narrowByReading(ctx, copies, files); err != nil {
+		if p.FirstDifference, err = result.narrowByReading(ctx, from, copies, files); err != nil {
 			return nil, err
 		}
 	}
@@ -271,7 +271,7 @@ func (g *group) files() []*logdir.Partition {
 // narrowByReading reads the files where digests differ, if two copies that contradict each
 // other have files. It narrows result.first and result.last down to the batches that differ, and
 // returns the first offset with a different record, or −1.
-func (result *digestResult) narrowByReading(ctx context.Context, copies []*digest.Partition, files []*logdir.Partition) (Offset, error) {
+func (result *digestResult) narrowByReading(ctx context.Context, from *store.Store, copies []*digest.Partition, files []*logdir.Partition) (Offset, error) {
 	const (
 		minority = iota
 		majority
@@ -313,7 +313,7 @@ func (result *digestResult) narrowByReading(ctx context.Context, copies []*diges
 		last = r.LastOffset
 		return nil
 	}}
-	s, err := Replicas(ctx, &logdir.Target{Partition: pair[minority]}, &logdir.Target{Partition: pair[majority]}, o)
+	s, err := Replicas(ctx, from, &logdir.Target{Partition: pair[minority]}, &logdir.Target{Partition: pair[majority]}, o)
 	if err != nil || first < 0 {
 		return -1, err
 	}

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
@@ -111,6 +112,8 @@ type Summary struct {
 	Exit            outcome.Outcome `json:"exit"`  // of the whole run, set by the command
 	// OnlyDeletedDiffer means that the replicas differ, but only below the log start offset.
 	OnlyDeletedDiffer bool `json:"onlyDeletedDiffer,omitempty"`
+	// Lacks is what replicas without differences or damage lack, which doesn't show as a difference.
+	Lacks []finding.Finding `json:"-"`
 }
 
 // Outcome returns what the comparison means for the exit code. Any difference counts as damage, even if the cause is just

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -96,17 +97,7 @@ func (s *set) load(ctx context.Context, from *store.Store, i int) (d *digest.Par
 		return d, nil, err
 	}
 	d, faults, err = digest.Of(ctx, from, s.dirs[i])
-	return d, append(faults, from.Lacking(s.dirs[i], offsets.All)...), err
-}
-
-// LacksOfReplicas returns what the replicas of a comparison lack, which doesn't show as a difference if both lack it.
-func LacksOfReplicas(s *store.Store) (lacks store.Lacks) {
-	for _, t := range s.Targets() {
-		if t.Partition != nil {
-			lacks = append(lacks, s.Lacking(t.Partition, offsets.All)...)
-		}
-	}
-	return lacks
+	return d, append(faults, assess.In(from).MissingIn(s.dirs[i], offsets.All)...), err
 }
 
 // pathOf returns the path of partition i: its directory, or the digest file. i is the constant absent if the set

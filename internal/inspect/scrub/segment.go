@@ -6,9 +6,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -174,7 +176,7 @@ func (r *reading) findings(ctx context.Context) (found []finding.Finding, err er
 	}
 	isError := func(f finding.Finding) bool { return f.Severity == finding.Error }
 	if sums := r.result.Segment; sums != nil && !slices.ContainsFunc(found, isError) { // otherwise the end of the log is unknown
-		found = append(found, r.store.LackingAround(r.listing, r.Base, max(r.Base, sums.End))...)
+		found = append(found, assess.In(r.store).MissingBeside(r.listing, r.Entry, sums.End, offsets.All)...)
 	}
 	return append(found, r.ofIndexes...), err
 }

@@ -8,8 +8,10 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
@@ -39,6 +41,8 @@ type Result struct {
 	OpenTransaction *string
 	Pending         int
 	QuorumState     *statefile.QuorumState // nil if there is none
+	// HasOnlyIndexes means that the directory has segments, but none has its .log.
+	HasOnlyIndexes bool
 	// RefusedBySome has records that are no findings, because the files don't show which release is going to replay them.
 	RefusedBySome []Refusal
 }
@@ -75,6 +79,7 @@ func (l *loader) read(ctx context.Context, target *logdir.Target) (*Result, erro
 	l.result = &Result{Image: newImage(), Path: source.Path, LastOffset: -1, LastEpoch: -1, LastTimestamp: -1, IntactOffset: -1}
 	return l.result, errors.Join(err, source.View(ctx, func(v *logdir.View) error {
 		l.view = v
+		l.result.HasOnlyIndexes = len(v.Segments) > 0 && v.Newest() == nil
 		return errors.Join(l.load(ctx, source), l.properties(dir), l.quorumState(source))
 	}))
 }
@@ -112,7 +117,9 @@ func stateFile[T any](l *loader, code finding.Code, file logdir.Parsed[T]) error
 
 // loader reads a metadata log.
 type loader struct {
-	last        int64 // the last offset to replay
+	last        int64             // the last offset to replay
+	assessor    logcheck.Assessor // nil leaves the findings unrated
+	moment      typed.Moment      // up to which the assessor's findings count
 	finding     func(finding.Finding)
 	result      *Result
 	view        *logdir.View

@@ -70,7 +70,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 			p.state.record(p.file, r)
 		},
 		Control: p.control,
-	}}
+	}.Assessed(p.assessor, p.moment)}
 	if p.startupOnly { // like a starting node, skip the batches that the checkpoint covers
 		reader.From = p.from
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
@@ -16,23 +17,24 @@ import (
 // ErrTooEarly means that the metadata log has no record at or before the requested time.
 var ErrTooEarly = errors.New("the metadata log begins after that time")
 
-// ReadAt replays the KRaft metadata log in target up to an offset or a time, and calls finding for any damage. If the
-// log is missing because the broker uses ZooKeeper, the error says so.
-func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, finding func(finding.Finding)) (*Result, error) {
+// ReadAt replays the KRaft metadata log in target up to an offset or a time, and calls finding for the damage and the
+// losses, as assessed by a. If the log is missing because the broker uses ZooKeeper, the error says so.
+func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, a logcheck.Assessor, finding func(finding.Finding)) (*Result, error) {
+	l := &loader{last: at.Offset, assessor: a, moment: at, finding: finding}
 	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
 	switch {
 	// Only with ZooKeeper does meta.properties have a broker.id. With KRaft it has a node.id.
 	case errors.Is(err, topiclog.ErrNoPartition) && dir.Meta().Value.BrokerID != nil:
 		return nil, fmt.Errorf("%s: this broker keeps the cluster's metadata in ZooKeeper, not on its disk. To list the topics in this log dir, run \"kafsck usage\" on it", target.Path)
-	case at.Time == typed.Newest.Time: // no time was given, so at.Offset applies, and Read reports any error
+	case at.Time == typed.Newest.Time: // no time was given, so at.Offset applies, and the loader reports any error
 	case err != nil:
 		return nil, err
 	default:
-		if at.Offset, err = offsetAt(ctx, &sources[0], at.Time); err != nil {
+		if l.last, err = offsetAt(ctx, &sources[0], at.Time); err != nil {
 			return nil, err
 		}
 	}
-	return Read(ctx, target, at.Offset, finding)
+	return l.read(ctx, target)
 }
 
 // offsetAt returns the last offset before the first batch that is newer than a time.

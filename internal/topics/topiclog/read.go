@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -33,6 +34,21 @@ type Visitor struct {
 	Has func(log *Log) bool
 	// Undecoded sees each record before it is decoded. If it returns true, it has taken the record, and Record isn't called.
 	Undecoded func(t topics.Topic, b *recordbatch.Batch, r *recordbatch.Record) (taken bool)
+
+	assessor logcheck.Assessor // see Assessed
+	moment   typed.Moment
+}
+
+// Assessed returns a visitor that gets the verdict of sanity-check about the logs up to a moment: its findings are rated, and
+// include the offsets that are missing. Damage and losses after that moment are left out. a may be nil.
+func (v Visitor) Assessed(a logcheck.Assessor, until typed.Moment) Visitor {
+	v.assessor, v.moment = a, until
+	return v
+}
+
+// reachesMoment reports whether no later batch can belong to the state at the visitor's moment.
+func (v *Visitor) reachesMoment(b *recordbatch.Batch) bool {
+	return v.assessor != nil && (b.LastOffset() >= v.moment.Offset || b.MaxTimestamp > v.moment.Time)
 }
 
 // All is the value of Last to read everything.
@@ -76,16 +92,24 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 	// If a single offset is wanted, OnlyFrom lets the scan stop after the batch that has it.
 	options := logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last, Begin: begin}
 	mayBeCompacted := func() bool { return r.Topic != topics.ClusterMetadata }
-	for step, err := range logcheck.Scan(ctx, v, options, mayBeCompacted) {
+	scan := logcheck.Scan
+	if r.assessor != nil {
+		scan = r.assessor.Scan
+	}
+	hasReachedMoment := false
+	for step, err := range scan(ctx, v, options, mayBeCompacted) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
 			errs = append(errs, err)
 		}
-		// Kafka doesn't use the offsets in a KRaft snapshot, so they can't be wrong.
-		if step.Finding != nil && (step.Damaged || isSegment) {
-			r.finding(*step.Finding)
+		switch f := step.Finding; {
+		case f == nil:
+		case step.Damaged && hasReachedMoment:
+		case f.Code.IsLack() && (hasReachedMoment || f.Offset > r.moment.Offset):
+		case step.Damaged || isSegment: // Kafka doesn't use the offsets in a KRaft snapshot, so they can't be wrong
+			r.finding(*f)
 		}
 		b := step.Batch
 		if b == nil || !b.Valid() {
@@ -98,6 +122,7 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 		if b.BaseOffset() > r.Last {
 			break
 		}
+		hasReachedMoment = r.reachesMoment(b)
 		if r.Batch != nil {
 			r.Batch(b)
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
@@ -67,9 +68,9 @@ type Result struct {
 }
 
 // Load reads the transactional ids up to the offset or time in at. The targets are log directories, or partitions
-// or logs of __transaction_state. It calls finding for damage. If something can't be
+// or logs of __transaction_state. It calls finding for damage, as assessed by a unless that is nil. If something can't be
 // read, it returns the rest together with the error.
-func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, finding func(finding.Finding)) (*Result, error) {
+func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, a logcheck.Assessor, finding func(finding.Finding)) (*Result, error) {
 	logs, err := topiclog.Logs(ctx, targets, topics.TransactionState)
 	logs = slices.DeleteFunc(logs, func(l topiclog.Log) bool { return len(l.Source.Logs) == 0 })
 	result := &Result{}
@@ -105,7 +106,7 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 			hasStopped = false
 			logIndex++
 		},
-	})
+	}.Assessed(a, at))
 	if errors.Is(readErr, topiclog.ErrManyPartitions) { // an offset was given, but it only has a meaning in one partition
 		return nil, readErr
 	}

@@ -38,6 +38,9 @@ func Cluster(p *ui.Printer, result *cluster.Result, err error) {
 	if result.OpenTransaction != nil {
 		p.Note("the metadata transaction %q is unfinished, so the output leaves out its %s", *result.OpenTransaction, text.Count(result.Pending, "record"))
 	}
+	if result.HasOnlyIndexes {
+		p.ReportIncomplete("%s: the metadata may be incomplete, because the directory has indexes, but no .log", result.Path)
+	}
 	p.NoteSkipped(result.Skipped)
 	adviceIfDamaged := p.AfterDamagedReplay("this metadata may be incomplete")
 	p.CloseWith(adviceIfDamaged)

@@ -1,8 +1,12 @@
 package compareview
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -57,14 +61,19 @@ func Misplaced(p *ui.Printer, list compare.Misplacements) {
 	p.CloseWith(afterMisplaced(p, list))
 }
 
+// lacksData reports whether the search has missed batches that are unreadable, damaged or lost.
+func lacksData(p *ui.Printer) bool {
+	return p.HasFailed() || slices.ContainsFunc(p.Faults(), func(f *finding.Finding) bool { return finding.OutcomeOf(f) != outcome.Fine })
+}
+
 func misplacedVerdict(p *ui.Printer, list []*compare.Shared) string {
 	const wrongTopic = "A producer may have sent these batches to the wrong topic (CVE-2026-35554)."
 	switch {
-	case len(list) > 0 && p.HasFailed():
+	case len(list) > 0 && lacksData(p):
 		return wrongTopic + " There may be more in the data above that could not be read."
 	case len(list) > 0:
 		return wrongTopic
-	case p.HasFailed():
+	case lacksData(p):
 		return "The search is incomplete, because the data above could not be read. The readable data has no sign that a producer sent a batch to the wrong topic."
 	}
 	return "Found no misplaced batches. A batch counts as misplaced if it is identical in two topics, because a producer may then have sent it to the wrong one."
@@ -78,7 +87,7 @@ func afterMisplaced(p *ui.Printer, list []*compare.Shared) advice.Step {
 		side := &list[0].Sides[0]
 		return advice.Do("to tell which topic they belong to, look at the first shared records in "+side.Partition,
 			advice.Kafsck("dump", "--print-data-log", "--from-offset", text.Int(side.First), "--limit", "10").Paths(side.Path))
-	case p.HasFailed():
+	case lacksData(p):
 		return advice.Do("find out what is wrong with those files", advice.Kafsck("status", "--full").Paths(p.Paths...))
 	}
 	return advice.Step{}

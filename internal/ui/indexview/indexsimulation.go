@@ -1,18 +1,15 @@
 package indexview
 
 import (
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/index"
 	"github.com/kafsck/kafsck/internal/index/simulate"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // simulationAdvice describes in words how well a simulated index.interval.bytes suits a log.
@@ -72,9 +69,8 @@ func Simulations(p *ui.Printer, all iter.Seq2[*index.Simulation, error], configP
 	var hasBatches, hasRolls, hasBalanced bool
 	var limits []string // the values of segment.index.bytes that matter, with their sources
 	for s, err := range all {
-		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			p.Findings(finding.FromCorrupt(damage))
-		} else if p.ReportIfError(err); err == nil {
+		if p.ReportIfError(err); err == nil {
+			p.Findings(s.Findings...)
 			rows = append(rows, simulation(p, s)...)
 			hasBatches = hasBatches || s.Largest > 0
 			hasRolls = hasRolls || slices.ContainsFunc(s.Results, simulatesRolls)

@@ -1,4 +1,4 @@
-package store
+package assess
 
 import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
@@ -9,27 +9,27 @@ import (
 )
 
 // A walk over a log reports all unreadable bytes as errors, because it only sees the file. This file decides what they mean
-// where that file is. Every command that reports such a finding asks here, so that all give the same verdict.
+// where that file is.
 
 // Rate gives a finding about a file of a partition its severity. It considers how the log ends, whether a running broker is
 // writing the file, and whether it was packed beside one. The end is only rated if the finding is about log. That is nil
 // if the caller's view confirms the finding, which saves reading the damage again beside a running broker.
-func (s *Store) Rate(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) {
+func (a Assessor) Rate(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) {
 	if log != nil {
 		if log.Path == f.File && log.ParsedName.Kind == logdir.KindLog {
-			if s.IsTornBeforeZeros(p, log, f) {
+			if a.IsTornBeforeZeros(p, log, f) {
 				f.Code = finding.LogTornTail
 				f.Message = "only the beginning of the batch was written, and preallocated zeros follow"
 			}
 			if f.Code.IsTail() {
-				s.rateEnd(p, log, f)
+				a.rateEnd(p, log, f)
 			}
 		}
 		if why := p.UnfinishedWrite(f); why != "" {
 			excuse(f, why)
 		}
 	}
-	evidence.ExcuseIfPacked(p, f, s.Evidence)
+	evidence.ExcuseIfPacked(p, f, a.store.Evidence)
 }
 
 func excuse(f *finding.Finding, why string) {
@@ -42,7 +42,7 @@ func excuse(f *finding.Finding, why string) {
 // Such an end is expected in the newest segment while a broker writes to it, and after a crash, where recovery removes
 // it. A copy of such a segment may end in preallocated zeros too, but nothing is going to complete or remove its torn
 // batch. Anywhere else the end stays an error: a broker fails at it, or appends batches after it that nobody can read.
-func (s *Store) rateEnd(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) {
+func (a Assessor) rateEnd(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) {
 	segment, known := logcheck.SegmentOf(log, p), situation.OfFile(log, p)
 	segment.RefineTail(f)
 	f.Internal.InCopy = known.InCopy()
@@ -64,7 +64,7 @@ func (s *Store) rateEnd(p *logdir.Partition, log *logdir.Entry, f *finding.Findi
 		if segment.EffectAtEnd(f.Code, known, segment.LacksIndex()) == "" { // otherwise the walk has described it
 			finding.SetUsualEffect(f)
 		}
-		if !isTorn && s.mayHideBatches(p, log, f) {
+		if !isTorn && a.mayHideBatches(p, log, f) {
 			f.Detail.MayHideBatches = true
 			f.Message += "; these may have replaced batches, because nothing shows that the log was preallocated"
 		}

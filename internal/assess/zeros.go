@@ -1,10 +1,9 @@
-package store
+package assess
 
 import (
 	"bytes"
 	"io"
 	"math"
-	"sync"
 
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -35,8 +34,8 @@ const (
 const pageSize = 4096
 
 // ZerosAtEnd explains the zeros from a position to the end of a partition's newest log.
-func (s *Store) ZerosAtEnd(p *logdir.Partition, log *logdir.Entry, position int64) Zeros {
-	config := s.Config(p)
+func (a Assessor) ZerosAtEnd(p *logdir.Partition, log *logdir.Entry, position int64) Zeros {
+	config := a.store.Config(p)
 	segmentBytes := config.SegmentBytes
 	// Appends hardly ever fill a segment exactly. A preallocated log keeps its size when segment.bytes is changed.
 	mayHaveOtherSize := !segmentBytes.Known || config.Preallocate.Value
@@ -49,7 +48,7 @@ func (s *Store) ZerosAtEnd(p *logdir.Partition, log *logdir.Entry, position int6
 		return PreallocatedZeros
 	case segmentBytes.Known, isTurnedOff:
 		return UnwrittenZeros
-	case log.Size-position >= pageSize, config.Preallocate.Value, s.seemsToPreallocate(p.LogDir()):
+	case log.Size-position >= pageSize, config.Preallocate.Value, a.seemsToPreallocate(p.LogDir()):
 		return UnclearZeros
 	}
 	return UnwrittenZeros
@@ -57,13 +56,13 @@ func (s *Store) ZerosAtEnd(p *logdir.Partition, log *logdir.Entry, position int6
 
 // seemsToPreallocate reports whether several logs of a log dir end in a page of zeros. Fewer zeros then show no power cut, because
 // they may be the rest of a nearly full segment. d may be nil.
-func (s *Store) seemsToPreallocate(d *logdir.Dir) bool {
+func (a Assessor) seemsToPreallocate(d *logdir.Dir) bool {
 	const mostSampled = 100 // so that a question about one partition doesn't read thousands of others
 	if d == nil {
 		return false
 	}
-	k := s.cache.Load()
-	return loadOrStore(k, k.preallocates, d, sync.OnceValue(func() bool {
+	type preallocatesKey struct{ dir *logdir.Dir }
+	return a.store.Remember(preallocatesKey{d}, func() bool {
 		count := 0
 		for _, ref := range d.Partitions[:min(len(d.Partitions), mostSampled)] {
 			if p, err := ref.Open(); err == nil && p.Newest() != nil && endsInZeroPage(p.Newest().Log) {
@@ -71,7 +70,7 @@ func (s *Store) seemsToPreallocate(d *logdir.Dir) bool {
 			}
 		}
 		return count > 1
-	}))()
+	})
 }
 
 func endsInZeroPage(log *logdir.Entry) bool {
@@ -89,19 +88,19 @@ func isRound(size int64) bool {
 }
 
 // mayHideBatches reports whether the zeros of a finding may have replaced batches that a consumer could read.
-func (s *Store) mayHideBatches(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) bool {
+func (a Assessor) mayHideBatches(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) bool {
 	const smallestMessage = 26 // in the format v0
 	smallestBatch := int64(recordbatch.HeaderSize)
 	if first := log.FirstHeader(); first == nil || first.IsLegacy() {
 		smallestBatch = smallestMessage
 	}
 	isServed := log.ParsedName.Suffix == logdir.NoSuffix && !f.Detail.BeforeLogStart
-	return isServed && f.EndPosition-f.Position >= smallestBatch && s.ZerosAtEnd(p, log, f.Position) != PreallocatedZeros
+	return isServed && f.EndPosition-f.Position >= smallestBatch && a.ZerosAtEnd(p, log, f.Position) != PreallocatedZeros
 }
 
 // IsTornBeforeZeros reports whether a finding is about the beginning of a batch, after which a log that its broker had open
 // has only unused space. A scan may return all of that batch, but no broker has ever served it.
-func (s *Store) IsTornBeforeZeros(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) bool {
+func (a Assessor) IsTornBeforeZeros(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) bool {
 	mayBeTorn := f.Code == finding.BatchCRCMismatch || f.Code == finding.BatchBadSize || f.Code == finding.LogGarbage
 	isLogInUse := log.ParsedName.Kind == logdir.KindLog && log.ParsedName.Suffix == logdir.NoSuffix
 	if !mayBeTorn || f.SpoilsContent() || !isLogInUse || !p.IsInNewestSegment(log.Path) {
@@ -110,5 +109,5 @@ func (s *Store) IsTornBeforeZeros(p *logdir.Partition, log *logdir.Entry, f *fin
 	if known := situation.OfFile(log, p); known.Closed() || known.InCopy() {
 		return false
 	}
-	return crash.IsUnfinished(p, log, f.Position) && s.ZerosAtEnd(p, log, f.Position) == PreallocatedZeros
+	return crash.IsUnfinished(p, log, f.Position) && a.ZerosAtEnd(p, log, f.Position) == PreallocatedZeros
 }

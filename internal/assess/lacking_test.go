@@ -1,6 +1,8 @@
-package store
+package assess
 
 import (
+	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -8,6 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -28,7 +32,7 @@ func TestEveryOverlappingLackIsFound(t *testing.T) {
 }
 
 // logsAt writes a copied partition with one batch at each offset, in the log of the same name. change may alter the logs first.
-func logsAt(t *testing.T, isLegacy bool, change func(logs map[string][]byte), bases ...int64) (*Store, *logdir.Partition) {
+func logsAt(t *testing.T, isLegacy bool, change func(logs map[string][]byte), bases ...int64) (*store.Store, *logdir.Partition) {
 	logs := map[string][]byte{}
 	for _, base := range bases {
 		log := batchtest.NewBatch(base, 1000, batchtest.KV("k", "v")).Encode()
@@ -44,7 +48,7 @@ func logsAt(t *testing.T, isLegacy bool, change func(logs map[string][]byte), ba
 	for name, log := range logs {
 		write(t, filepath.Join(dir, name), string(log))
 	}
-	_, s := configOf(t, dir, Options{})
+	s := storetest.With(t, store.Options{}, dir)
 	return s, s.Targets()[0].Partition
 }
 
@@ -70,7 +74,7 @@ func TestWhichGapOfWholeSegmentsIsADoubt(t *testing.T) {
 	} {
 		s, p := logsAt(t, c.isLegacy, c.change, 0, c.next)
 		isGap := func(f finding.Finding) bool { return f.Code == finding.OffsetGap }
-		if lacks := s.Lacking(p, offsets.All); slices.ContainsFunc(lacks, isGap) != c.isDoubt {
+		if lacks := In(s).MissingIn(p, offsets.All); slices.ContainsFunc(lacks, isGap) != c.isDoubt {
 			t.Errorf("%s: %v", name, lacks)
 		}
 	}
@@ -82,14 +86,27 @@ func TestEachLackIsAroundOneLog(t *testing.T) {
 	var got []int64
 	for _, log := range p.Logs() {
 		base := log.ParsedName.BaseOffset
-		for _, lack := range s.LackingAround(p, base, base+min(1, log.Size)) {
+		for _, lack := range In(s).MissingBeside(p, &log, base+min(1, log.Size), offsets.All) {
 			got = append(got, lack.Offset)
 		}
 	}
 	if !slices.Equal(got, []int64{0, 4, 7}) {
 		t.Errorf("the lacks begin at %v", got)
 	}
-	if all := s.Lacking(p, offsets.All); len(all) != len(got) {
+	if all := In(s).MissingIn(p, offsets.All); len(all) != len(got) {
 		t.Errorf("the whole partition lacks %v", all)
+	}
+}
+
+func write(t *testing.T, path, content string) string {
+	t.Helper()
+	must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o644)))
+	return path
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

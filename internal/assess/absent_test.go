@@ -1,4 +1,4 @@
-package store_test
+package assess
 
 import (
 	"fmt"
@@ -55,9 +55,9 @@ func TestMissingPartitions(t *testing.T) {
 			must(t, c.change(dir))
 		}
 		s := storetest.With(t, store.Options{Filter: c.filter}, dir)
-		lost, unproven := s.MissingPartitions(s.Dirs()[0])
+		absence := In(s).Absent(Needs{ListsRecords: true})
 		var messages []string
-		for _, f := range lost {
+		for _, f := range absence.Lost {
 			message, _, _ := strings.Cut(f.Message, ";")
 			messages = append(messages, message)
 			if path := finding.ShownPath(&f); path != filepath.Join(dir, "t-1") {
@@ -65,7 +65,7 @@ func TestMissingPartitions(t *testing.T) {
 			}
 		}
 		var lacking []string
-		for _, o := range unproven {
+		for _, o := range absence.Unproven {
 			lacking = append(lacking, filepath.Base(o.Path))
 		}
 		if got := fmt.Sprintf("%q %v", messages, lacking); got != c.want {

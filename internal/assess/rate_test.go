@@ -1,4 +1,4 @@
-package store
+package assess
 
 import (
 	"os"
@@ -10,6 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -26,7 +28,7 @@ type endedLog struct {
 }
 
 // open returns the store, and an error about the unreadable bytes.
-func (l endedLog) open(t *testing.T, code finding.Code) (*Store, finding.Finding) {
+func (l endedLog) open(t *testing.T, code finding.Code) (*store.Store, finding.Finding) {
 	t.Helper()
 	logDir := t.TempDir()
 	partition := filepath.Join(logDir, "t-0")
@@ -59,11 +61,11 @@ func (l endedLog) open(t *testing.T, code finding.Code) (*Store, finding.Finding
 	case "stopped":
 		write(t, filepath.Join(logDir, ".kafka_cleanshutdown"), "")
 	}
-	var o Options
+	var o store.Options
 	if l.config != "" {
 		o.Config = write(t, filepath.Join(t.TempDir(), "server.properties"), "broker.id=1\nzookeeper.connect=z\n"+l.config)
 	}
-	_, s := configOf(t, partition, o)
+	s := storetest.With(t, o, partition)
 	return s, f
 }
 
@@ -102,7 +104,7 @@ func TestRateTheEndOfALog(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, f := c.log.open(t, c.code)
 			p := s.Targets()[0].Partition
-			if s.Rate(p, p.Segments[0].Log, &f); f.Severity != c.severity || finding.OutcomeOf(&f) != c.outcome {
+			if In(s).Rate(p, p.Segments[0].Log, &f); f.Severity != c.severity || finding.OutcomeOf(&f) != c.outcome {
 				t.Errorf("got %s", f.AppendJSON(nil))
 			}
 		})
@@ -131,10 +133,11 @@ func TestOnlyTheSizeOfALogShowsUnusedSpace(t *testing.T) {
 		c.log.broker = "crashed"
 		s, f := c.log.open(t, finding.LogZeroTail)
 		if c.segmentBytes > 0 {
-			s.options.TopicFlags.SegmentBytes = &c.segmentBytes
+			o := store.Options{Config: s.ConfigPath(), TopicFlags: store.TopicFlags{SegmentBytes: &c.segmentBytes}}
+			s = storetest.With(t, o, s.GivenPaths()...)
 		}
 		p := s.Targets()[0].Partition
-		if got := s.ZerosAtEnd(p, p.Newest().Log, f.Position); got != c.want {
+		if got := In(s).ZerosAtEnd(p, p.Newest().Log, f.Position); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}
@@ -142,18 +145,18 @@ func TestOnlyTheSizeOfALogShowsUnusedSpace(t *testing.T) {
 
 func TestATopicThatNeverPreallocatesHasNoUnusedSpace(t *testing.T) {
 	path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
-	_, s := configOf(t, path, Options{})
+	s := storetest.With(t, store.Options{}, path)
 	clusters, err := s.Clusters()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for value, want := range map[string]Zeros{"false": UnwrittenZeros, "true": UnclearZeros} {
 		clusters[0].Configs[cluster.Resource{Type: "topic", Name: "many"}] = map[string]string{"preallocate": value}
-		_, s = configOf(t, path, Options{Clusters: clusters})
+		s = storetest.With(t, store.Options{Clusters: clusters}, path)
 		p := s.Targets()[0].Partition
 		log := *p.Newest().Log
 		log.Size += pageSize
-		if got := s.ZerosAtEnd(p, &log, p.Newest().Log.Size); got != want {
+		if got := In(s).ZerosAtEnd(p, &log, p.Newest().Log.Size); got != want {
 			t.Errorf("preallocate=%s: got %d, want %d", value, got, want)
 		}
 	}

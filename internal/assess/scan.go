@@ -1,0 +1,58 @@
+package assess
+
+import (
+	"context"
+	"iter"
+
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// Scan is [logcheck.Scan] with rated findings. Offsets that are missing beside a log get a step with only a Finding, at their
+// place among the batches.
+func (a Assessor) Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompacted func() bool) iter.Seq2[logcheck.Step, error] {
+	return func(yield func(logcheck.Step, error) bool) {
+		var log *logdir.Entry // the one that is being read
+		var end int64         // the offset after its batches so far
+		var missing Lacks     // found between two logs, and not yet yielded
+		wanted := offsets.Span{First: o.From, Last: offsets.All.Last}
+		finishLog := func() {
+			if log != nil && !o.OnlyFrom && ctx.Err() == nil {
+				missing = append(missing, a.missingAfter(v.Loaded(), log, end, wanted)...)
+			}
+		}
+		yieldMissing := func() bool {
+			for i := range missing {
+				if !yield(logcheck.Step{Finding: &missing[i]}, nil) {
+					return false
+				}
+			}
+			missing = nil
+			return true
+		}
+		options := o
+		options.Begin = func(next *logdir.Entry) {
+			finishLog()
+			log, end = next, next.ParsedName.BaseOffset
+			missing = append(missing, a.missingBefore(v.Loaded(), log, wanted)...)
+			if o.Begin != nil {
+				o.Begin(log)
+			}
+		}
+		for step, err := range logcheck.Scan(ctx, v, options, mayBeCompacted) {
+			if step.Finding != nil {
+				step.Finding = new(*step.Finding) // the walk keeps its own
+				a.Rate(v.Loaded(), log, step.Finding)
+			}
+			if step.Batch != nil && step.InPlace() {
+				end = step.Batch.LastOffset() + 1
+			}
+			if missing != nil && !yieldMissing() || !yield(step, err) {
+				return
+			}
+		}
+		finishLog()
+		yieldMissing()
+	}
+}
