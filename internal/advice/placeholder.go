@@ -20,7 +20,7 @@ var meanings = []Explained{
 	{Name: "SAVED", Means: "a new directory for the unused replicas, outside of every log dir"},
 	{Name: "OLD-DIRECTORY-ID", Means: "the DirectoryId of this node's Follower row in the output of the first command"},
 	{Name: "MACHINE", Means: "the host of the other broker or controller"},
-	{Name: "PARTITION", Means: "the name of a partition (repeat the flag for several)"},
+	{Name: "PARTITION", Means: "a partition's name"},
 	{Name: "FILE", Means: "the name of a new file"},
 	{Name: "LOGDIR", Means: "the broker's log dirs"},
 	{Name: "USER", Means: "the user that the broker runs as"},

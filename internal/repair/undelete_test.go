@@ -144,7 +144,7 @@ func TestALostLogStartHasNoRecommendation(t *testing.T) {
 		repairtest.Equal(t, name+": recommended commands", len(d.Recommended.Commands), 0)
 		repairtest.Mentions(t, d.Choices[0].Line(), "--ignore-log-start '*'", true)
 		repairtest.Mentions(t, d.Choices[1].Line(), "--accept-log-start t-0", true)
-		repairtest.Mentions(t, d.Advice, "other replicas", c.lacksReplicas)
+		repairtest.Mentions(t, d.Advice, "Other replicas", c.lacksReplicas)
 
 		c.s.options.AcceptLogStart = []string{"t-0"}
 		c.s.repair().leaves("0"+logStarts, entry(2))

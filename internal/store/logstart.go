@@ -25,11 +25,10 @@ func (s *Store) LogStartLostAtStartup(p *logdir.Partition) *situation.SuggestedS
 // LostLogStart is LogStartLostAtStartup for the commands that prepare no startup. They accept the files of a new partition,
 // such as those that a CI job has captured, because nothing is wrong with them.
 func (s *Store) LostLogStart(p *logdir.Partition) *situation.SuggestedStart {
-	start := s.LogStartLostAtStartup(p)
-	if start == nil || situation.MayAwaitFirstCheckpoint(p) {
+	if situation.MayAwaitFirstCheckpoint(p) {
 		return nil
 	}
-	return start
+	return s.LogStartLostAtStartup(p)
 }
 
 // SuggestedLogStart returns the log start offset that only the leader epochs show, or nil. Unlike LostLogStart, it also

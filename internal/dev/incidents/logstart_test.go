@@ -41,7 +41,7 @@ func TestLostEpochsAndAFailedStartup(t *testing.T) {
 
 	failStartup(t, k, dir)
 	p.shell("cp -a data unrepaired")
-	p.find(p.shell("kafsck status -f json data"), `"command":(null)`)
+	p.find(p.shell("kafsck status -f json data"), `(find out whether the records were deleted)`)
 	keepAll := p.find(p.shell("kafsck repair -f json data"), `"command":"(kafsck repair --apply [^"]*--ignore-log-start [^"]*)"`)
 	p.shell(strings.ReplaceAll(keepAll, "OUT", "out") + " --accept-log-start erased-0")
 	p.mayStart(dir)

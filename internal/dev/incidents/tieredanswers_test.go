@@ -155,7 +155,7 @@ func (c *tieredCluster) choose(d repairDecision, fault tieredFault) repairChoice
 	case decision.EmptyLogDir:
 		words = "fill it"
 	case decision.LostLogStart:
-		words = "hide them"
+		words = "remove them for good"
 	}
 	offers := func(words string) int {
 		return slices.IndexFunc(d.Choices, func(choice repairChoice) bool { return strings.Contains(choice.Message, words) })

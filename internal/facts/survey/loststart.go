@@ -28,7 +28,7 @@ func (p *Partition) findLostStarts() {
 func (p *Partition) ProvesLostStart(r *Replica) bool {
 	offset := r.LostStart.Offset
 	beginsLater := func(other *Replica) bool {
-		isWitness := !other.Backup && other.LostStart == nil && other.hasOwnEpochs()
+		isWitness := !other.Backup && other.LostStart == nil && len(other.Epochs) > 0 && !other.EpochsInferred
 		return isWitness && min(other.Epochs[0].StartOffset, other.Start()) >= offset
 	}
 	return p.Verdict != nil && p.Verdict.LogStart >= offset || slices.ContainsFunc(p.Replicas, beginsLater)
@@ -45,5 +45,3 @@ func (r *Replica) NeedsNewLogStarts() bool {
 	file := r.LogDir.Evidence.Listing.Checkpoint(logdir.KindLogStarts)
 	return r.LostStart != nil || !file.OK() || file.Size == 0
 }
-
-func (r *Replica) hasOwnEpochs() bool { return len(r.Epochs) > 0 && !r.EpochsInferred }

@@ -35,30 +35,17 @@ func SuggestedStartOf(p *survey.Partition, r *survey.Replica, hiddenBelow int64)
 	return s
 }
 
-// Hidden names the records that the start would hide, as in "13 records".
-func (s SuggestedStart) Hidden() string {
+// String names the records that the start would hide, as in "13 records of t-0 before offset 103 (until 2026-03-01T09:30:00.000Z)".
+func (s SuggestedStart) String() string {
+	records := fmt.Sprintf("%s of %s before offset %d", text.Count(s.Records, "record"), s.Partition, s.Offset)
 	switch {
 	case s.Records == UnknownCount:
-		return "the remote records"
+		records = fmt.Sprintf("the remote records of %s before offset %d", s.Partition, s.Offset)
 	case s.IsUpperBound:
-		return "up to " + text.Count(s.Records, "record")
+		records = "up to " + records
 	}
-	return text.Count(s.Records, "record")
-}
-
-// String names them with their place and time, as in "13 records of orders-0 before offset 103 (until 2026-03-01T09:30:00.000Z)".
-func (s SuggestedStart) String() string {
-	records := fmt.Sprintf("%s of %s before offset %d", s.Hidden(), s.Partition, s.Offset)
 	if s.Timestamp < 0 {
 		return records
 	}
 	return fmt.Sprintf("%s (until %s)", records, text.Time(s.Timestamp))
-}
-
-// Describe returns the String of each start.
-func Describe(starts []SuggestedStart) (all []string) {
-	for _, s := range starts {
-		all = append(all, s.String())
-	}
-	return all
 }
