@@ -19,6 +19,7 @@ var (
 	oldProgram = flag.String("old", "", "the previous build")
 	newProgram = flag.String("new", "", "the build to compare with it")
 	reworded   = flag.Bool("reworded", false, "ignore text for people, and compare only JSON without its phrases")
+	shown      = flag.Int("show", 3, "how many differences to show for each day")
 )
 
 // day is some files, and what an operator does with them.
@@ -38,7 +39,7 @@ func TestCompare(t *testing.T) {
 	for _, group := range []struct {
 		name string
 		days func(*testing.T) []namedDay
-	}{{"states", stateDays}, {"chaos", chaosDays}, {"aged", agedDays}, {"rare", rareDays}} {
+	}{{"states", stateDays}, {"chaos", chaosDays}, {"aged", agedDays}, {"rare", rareDays}, {"readers", readerDays}} {
 		t.Run(group.name, func(t *testing.T) {
 			for _, each := range group.days(t) {
 				t.Run(each.name, func(t *testing.T) {
@@ -57,8 +58,8 @@ func (r *reach) compare(t *testing.T, d day) {
 	now := d.play(t, *newProgram, dir)
 	r.add(old)
 	found := differences(old, now)
-	for _, difference := range found[:min(3, len(found))] {
-		t.Errorf("1 of %d: %s", len(found), difference)
+	for i, difference := range found[:min(max(1, *shown), len(found))] {
+		t.Errorf("%d of %d: %s", i+1, len(found), difference)
 	}
 }
 
@@ -136,7 +137,7 @@ func TestDifferencesAreSeen(t *testing.T) {
 		return s.calls
 	}
 	old := play(same)
-	if found := differences(old, play(same)); found != nil || !strings.HasSuffix(old[0].stdout, "NOW\n") {
+	if found := differences(old, play(same)); found != nil || !strings.HasSuffix(mask(old[0].stdout), "NOW\n") {
 		t.Errorf("two equal runs: %q, %q", found, old[0].stdout)
 	}
 	for _, change := range []string{"echo", "echo >&2", "exit 3", "echo d > new", "echo new > laid", "chmod 600 laid", "rm laid", "mkdir more"} {

@@ -61,11 +61,25 @@ func stateDays(t *testing.T) (days []namedDay) {
 					for _, command := range []string{"status", "status -f json --all", "recovery", "repair"} {
 						s.ask(append(strings.Fields(command), dir)...)
 					}
+					s.read(s.subject(largestPartition(t, files, dir), ""), someReadings(uint64(len(name)+len(s.calls))))
 				}
 			}}
 		}})
 	}
 	return days
+}
+
+// largestPartition returns the directory with the most files in a log dir below files.
+func largestPartition(t *testing.T, files, logDir string) string {
+	entries, err := os.ReadDir(filepath.Join(files, logDir))
+	check(t, err)
+	largest, most := "none-0", 0
+	for _, e := range entries {
+		if inside, _ := os.ReadDir(filepath.Join(files, logDir, e.Name())); len(inside) > most { // a plain file has none
+			largest, most = e.Name(), len(inside)
+		}
+	}
+	return filepath.Join(logDir, largest)
 }
 
 func relative(t *testing.T, dir string, paths []string) (names []string) {
@@ -119,6 +133,9 @@ func chaosDay(t *testing.T, seed uint64) day {
 			if r.Hurt {
 				down = r.Node()
 			}
+			if r.Hurt || c.partition == "" {
+				c.partition = relative(t, files, []string{r.Path})[0]
+			}
 		}
 	}
 	return day{files: files, operate: c.operate(seed, down)}
@@ -135,6 +152,7 @@ func agedDays(t *testing.T) (days []namedDay) {
 			names := c.Names()
 			var down int32
 			var only []string
+			var last string
 			for range 2 {
 				name := names[dice.IntN(len(names))]
 				only = append(only, "--topic", name[:strings.LastIndex(name, "-")])
@@ -142,18 +160,19 @@ func agedDays(t *testing.T) (days []namedDay) {
 					for range dice.IntN(3) {
 						r.Hurt(dice, true)
 					}
-					down = r.Node
+					down, last = r.Node, r.Path
 				}
 			}
-			return agedDay(t, c, seed, down, only...)
+			return agedDay(t, c, seed, down, last, only...)
 		}})
 	}
 	return days
 }
 
-func agedDay(t *testing.T, lived *aged.Cluster, seed uint64, down int32, flags ...string) day {
+func agedDay(t *testing.T, lived *aged.Cluster, seed uint64, down int32, replica string, flags ...string) day {
 	files := filepath.Dir(lived.Root)
 	c := cluster{nodes: map[int32][]string{}, replicas: map[string][]int32{}}
+	c.partition = relative(t, files, []string{replica})[0]
 	c.flags = slices.Concat([]string{"--kafka-version", lived.Release()}, flags)
 	for _, node := range lived.NodeIDs() {
 		c.nodes[node] = relative(t, files, lived.Dirs(node))

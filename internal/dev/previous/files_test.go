@@ -56,6 +56,8 @@ func (s *session) describeFiles() map[string]string {
 		access := fmt.Sprintf("%v %d:%d ", info.Mode(), stat.Uid, stat.Gid)
 		former, isLaid := s.laid[identityOf(info)]
 		switch {
+		case isLaid && former == name && info.Mode().IsRegular(): // nearly all, and their names need no mask
+			files[name] = access + "as it was laid"
 		case !info.Mode().IsRegular():
 			files[mask(name)] = access
 		case isLaid:

@@ -86,4 +86,4 @@ func isText(name string) bool {
 
 // differsEachTime matches the files that have the time or a random id below a checksum: digests,
 // a scrub's state, and the metadata of a new log dir. Their bytes are not compared.
-var differsEachTime = regexp.MustCompile(`\.kfd$|^/out$|/scrub\.state$|^/out\d*/([^/]+/)?(meta\.properties$|__cluster_metadata-0/)`)
+var differsEachTime = regexp.MustCompile(`\.kfd$|^/out$|/scrub\.state$|^/(out\d*|OUT)/([^/]+/)?(meta\.properties$|__cluster_metadata-0/)`)

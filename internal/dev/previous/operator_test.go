@@ -20,7 +20,7 @@ import (
 
 // line has the keys of the JSON lines that the operator reads.
 type line struct {
-	Type, Kind, Code        string
+	Type, Kind, Code, Group string
 	Command, CatchUpCommand string
 	Choices                 []struct{ Command string }
 }
@@ -45,6 +45,8 @@ type cluster struct {
 	replicas map[string][]int32
 	voters   []int32
 	flags    []string // for status, recovery and repair
+	// partition is the directory of a replica for the readers, if possible a damaged one.
+	partition string
 }
 
 // operator asks about a cluster, and takes any advice.
@@ -63,6 +65,7 @@ func (c cluster) operate(seed uint64, down int32) func(*session) {
 		together := o.dirs(0)
 		o.ask(slices.Concat([]string{"sanity-check"}, together)...)
 		o.ask(slices.Concat([]string{"compare"}, together)...)
+		o.read(o.subject(o.partition, o.dirs(down)[0]), someReadings(seed))
 		o.look(together)
 		o.look(o.nodes[down])
 		o.bundle(down)

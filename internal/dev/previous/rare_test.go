@@ -7,11 +7,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/raw"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // rareDay has a fault that random ones seldom or never come to.
@@ -33,6 +35,19 @@ func rareDays(*testing.T) (days []namedDay) {
 		}},
 		{name: "log-start", state: "clean", down: 2, harm: func(t *testing.T, c *aged.Cluster) {
 			write(t, filepath.Join(c.Dirs(2)[0], raw.LogStarts), []byte("0\n1\nplain 0 900000\n"))
+		}},
+		{name: "lost-log-start", state: "clean", down: 2, harm: func(t *testing.T, c *aged.Cluster) {
+			r := c.Replica(2, "solo-0")
+			write(t, r.File(raw.Epochs), []byte("0\n1\n0 40\n"))
+			r.Remove(filepath.Join("..", raw.LogStarts))
+		}},
+		{name: "reused-offsets", state: "clean", down: 2, harm: func(t *testing.T, c *aged.Cluster) {
+			logs := raw.Files(c.Replica(2, "solo-0").Path, ".log")
+			newest := logs[len(logs)-1]
+			log := raw.Read(newest)
+			last := lastBatch(t, log)
+			refused := batchtest.NewBatch(last.Offset, last.MaxTimestamp, batchtest.KV("refused", "by a full disk")).Encode()
+			write(t, newest, slices.Insert(log, int(last.Position), refused...))
 		}},
 		{name: "misnamed-segment", state: "clean", down: 2, harm: func(t *testing.T, c *aged.Cluster) {
 			r := c.Replica(2, "solo-0")
@@ -79,7 +94,7 @@ func rareDays(*testing.T) (days []namedDay) {
 		days = append(days, namedDay{rare.name, func(t *testing.T) day {
 			c := aged.Copy{Life: aged.Elections, Name: rare.state}.Lay(t)
 			rare.harm(t, c)
-			d := agedDay(t, c, rare.seed, rare.down, rare.flags...)
+			d := agedDay(t, c, rare.seed, rare.down, c.Replica(2, "solo-0").Path, rare.flags...)
 			d.prepare = rare.prepare
 			return d
 		}})

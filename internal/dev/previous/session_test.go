@@ -7,19 +7,23 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// call is one run of a program, with its text masked.
+// call is one run of a program.
 type call struct {
 	line           string
 	stdout, stderr string
 	exit           int
 	// files describes the directory afterwards. It is nil for a call that only reads.
 	files map[string]string
+	// isDiscarded means that what the call has written was removed at once.
+	isDiscarded bool
 }
 
 // session is the calls of one program in one directory.
@@ -46,8 +50,8 @@ func (s *session) ask(args ...string) []byte {
 	}
 	s.calls = append(s.calls, call{
 		line:   strings.Join(args, " "),
-		stdout: mask(stdout.String()),
-		stderr: mask(stderr.String()),
+		stdout: stdout.String(),
+		stderr: stderr.String(),
 		exit:   process.ProcessState.ExitCode(),
 	})
 	return stdout.Bytes()
@@ -58,6 +62,18 @@ func (s *session) do(args ...string) []byte {
 	stdout := s.ask(args...)
 	s.calls[len(s.calls)-1].files = s.describeFiles()
 	return stdout
+}
+
+// scratch is the directory into which the commands of try write.
+const scratch = "OUT"
+
+// try is like do, but then removes what the command has written into scratch.
+func (s *session) try(args ...string) {
+	out := filepath.Join(s.dir, scratch)
+	check(s.T, os.Mkdir(out, 0o755))
+	s.do(args...)
+	s.calls[len(s.calls)-1].isDiscarded = true
+	check(s.T, os.RemoveAll(out))
 }
 
 // differences returns how two transcripts differ. It stops where the files or the commands do,
@@ -71,13 +87,13 @@ func differences(old, now []call) (all []string) {
 		files := fileDifferences(a.files, b.files)
 		found := slices.Concat(
 			firstDifference("exit", fmt.Sprint(a.exit), fmt.Sprint(b.exit)),
-			firstDifference("stdout", comparedPart(a.stdout), comparedPart(b.stdout)),
-			firstDifference("stderr", comparedPart(a.stderr), comparedPart(b.stderr)),
+			outputDifference("stdout", a.stdout, b.stdout),
+			outputDifference("stderr", a.stderr, b.stderr),
 			files)
 		if len(found) > 0 {
 			all = append(all, fmt.Sprintf("kafsck %s\n%s", a.line, strings.Join(found, "\n")))
 		}
-		if len(files) > 0 {
+		if len(files) > 0 && !a.isDiscarded {
 			return all
 		}
 	}
@@ -85,6 +101,14 @@ func differences(old, now []call) (all []string) {
 		all = append(all, fmt.Sprintf("the advice ends after %d calls, and not after %d", len(now), len(old)))
 	}
 	return all
+}
+
+// outputDifference only masks outputs that differ, because that is slow for a long dump.
+func outputDifference(what, old, now string) []string {
+	if old == now {
+		return nil
+	}
+	return firstDifference(what, comparedPart(mask(old)), comparedPart(mask(now)))
 }
 
 // fileDifferences compares two results of describeFiles. A file that isn't there has no description.
