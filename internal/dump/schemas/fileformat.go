@@ -21,9 +21,13 @@ func formatOf(path, text string) (string, error) {
 	const containerMagic = "Obj\x01"
 	text = strings.TrimSpace(withoutComments(text))
 	extension := strings.ToLower(filepath.Ext(path))
-	switch {
-	case isAvroProtocol(text):
+	switch object := topFieldsOf(text); {
+	case object.Type == nil && object.Protocol != nil:
 		return "", fmt.Errorf("%s is an Avro protocol. Convert it with jq '[{namespace} + .types[]]', and give that list of schemas", path)
+	case object.Type == nil && object.Schema != nil:
+		return "", fmt.Errorf("%s is a response of a Schema Registry. Extract its schema with jq -r .schema, and give that", path)
+	case string(object.Type) == `"object"`:
+		return "", fmt.Errorf("%s is a JSON Schema. Plain JSON needs no schema. For JSON in the wire format of a registry, use --schemas", path)
 	case jsonBeginning.MatchString(text):
 		return formatAvro, nil
 	case idlBeginning.MatchString(text), extension == ".avdl":
@@ -38,7 +42,10 @@ func formatOf(path, text string) (string, error) {
 	return "", fmt.Errorf("%s is not an Avro schema, a %s file or a Protobuf descriptor set", path, protoExtension)
 }
 
-func isAvroProtocol(text string) bool {
-	var file struct{ Protocol, Type json.RawMessage }
-	return json.Unmarshal([]byte(text), &file) == nil && file.Protocol != nil && file.Type == nil
+// topFields are the fields that tell an Avro schema from related kinds of JSON objects.
+type topFields struct{ Type, Protocol, Schema json.RawMessage }
+
+func topFieldsOf(text string) (fields topFields) {
+	_ = json.Unmarshal([]byte(text), &fields) // any other text has none of them
+	return fields
 }
