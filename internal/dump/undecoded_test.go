@@ -168,3 +168,31 @@ func TestASearchIsIncompleteIfItCannotLookIntoAnAny(t *testing.T) {
 		}
 	}
 }
+
+func TestAResultIsIncompleteIfItDependsOnFieldsThatTheSchemaLacks(t *testing.T) {
+	const schema = `message M { optional int32 n = 1; }`
+	const older, newer = "\x08\x01", "\x08\x02\x10\xe7\x24" // the newer one has 4711 in field 2
+	log := logOf(batchtest.NewBatch(0, 0, batchtest.KV("a", older), batchtest.KV("b", newer)))
+	dir := sample(t, changes{"0.log": log, "m.proto": []byte(schema)})
+	for settings, want := range map[string]bool{
+		"%o value=4711":        true,
+		"%o grep=4711":         true,
+		"%o value=4711 tail=1": true,
+		"value=4711 redacted":  true,
+		"%s":                   true,
+		"kcat":                 true,
+		"data":                 true,
+		"%o value=n":           false, // no match is missed
+		"%k key=b":             false,
+		"%s key=a":             false,
+		"%s limit=1":           false,
+		"kcat value=n as-hex":  false,
+		"undecodable":          false, // a consumer skips such fields
+	} {
+		o := optionsOf(t, settings)
+		o.ValueSchema.Paths = []string{fileIn(dir, "m.proto")}
+		if got := dumpOf(t, o, nil, fileIn(dir, "0.log")).summaries[0].Decoding; got.IsIncomplete != want {
+			t.Errorf("%s: got %+v", settings, got)
+		}
+	}
+}

@@ -35,6 +35,11 @@ type Side struct {
 	HasUnknownFields bool
 }
 
+// IsFlawless reports whether the side has no error, no doubt, and no part that the JSON hides or may have misread.
+func (s *Side) IsFlawless() bool {
+	return s.Err == nil && s.Doubt == nil && s.PackedAny == nil && !s.LooksFramed && !s.HasUnknownFields
+}
+
 // Error says where and why a key or a value doesn't decode.
 type Error struct {
 	Byte   int    // counted from the start of the key or value, including the prefix with the schema's id
