@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // seedOf returns the seed of drawMishap for an accident in a situation.
@@ -42,8 +43,12 @@ func TestAReplayNeedsOneReplicaOfAPartition(t *testing.T) {
 	intact := filepath.Dir(drawMishap(t, seedOf("nothing", "stopped"), r.topic, &r.record).partition)
 	lacking := t.TempDir()
 	must(t, fixture.CopyTree(lacking, intact))
+	checkpoint := batchtest.OffsetCheckpoint(
+		batchtest.TopicPartitionOffset{Topic: r.topic, Offset: 1},
+		batchtest.TopicPartitionOffset{Topic: r.topic, Partition: 1, Offset: 30},
+	)
 	for _, name := range []string{"recovery-point-offset-checkpoint", "replication-offset-checkpoint"} {
-		must(t, os.WriteFile(filepath.Join(lacking, name), []byte("0\n1\n"+r.topic+" 1 30\n"), 0o644))
+		must(t, os.WriteFile(filepath.Join(lacking, name), checkpoint, 0o644))
 	}
 	if exit, said := exitAndOutput(t, r.mode.line, lacking); exit != 3 || !strings.Contains(said, r.topic+"-1") {
 		t.Errorf("without a replica, exit %d:\n%s", exit, said)

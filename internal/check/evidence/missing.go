@@ -345,9 +345,11 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 
 // followsDamage reports whether a log has bytes after its last intact batch, where a missing range begins.
 func (a *stateBuilder) followsDamage(m *Missing) bool {
-	return m.Position >= 0 && slices.ContainsFunc(a.partition.Segments, func(s logdir.Segment) bool {
-		return s.Log != nil && s.Log.Path == m.File && s.Log.Size > m.Position
-	})
+	if m.Position < 0 {
+		return false
+	}
+	i, found := a.partition.FindSegment(logdir.ParseName(filepath.Base(m.File)).BaseOffset)
+	return found && a.partition.Segments[i].Log != nil && a.partition.Segments[i].Log.Size > m.Position
 }
 
 // isReportedAsDamage reports whether the finding about damaged bytes at the end of a log already names all offsets of a

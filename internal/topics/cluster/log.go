@@ -20,7 +20,8 @@ type logReplay struct {
 	state   replay // the image, and the records that are held back until their metadata transaction ends
 	from    int64  // first offset to apply
 
-	file    string
+	log     logdir.Entry     // the one that is being read
+	readTo  int64            // the position after its last batch so far
 	damaged bool             // whether there was damage since the last batch
 	gap     *finding.Finding // the latest gap, which isn't reported yet because a misplaced batch may fill it
 	sawGap  bool             // whether offsets after from are missing
@@ -50,7 +51,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		p.finding(f)
 	}
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.last, Visitor: topiclog.Visitor{
-		File: func(e logdir.Entry) { p.file = e.Path }, Batch: p.batch,
+		File: func(e logdir.Entry) { p.log, p.readTo = e, 0 }, Batch: p.batch,
 		Finding: func(f finding.Finding) {
 			p.damaged = true
 			if p.first < 0 && f.Code.Class().HarmsLog() && f.Offset >= 0 { // the log begins with the fault
@@ -67,7 +68,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 				return
 			}
 			p.result.LastOffset, p.result.LastTimestamp = r.Offset, r.Timestamp
-			p.state.record(p.file, r)
+			p.state.record(p.log.Path, r)
 		},
 		Control: p.control,
 	}.Assessed(p.assessor, p.moment)}
@@ -81,6 +82,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	case p.first > p.from: // the log begins after the offset from which it is needed
 		p.reportGap(logs[0].Path, 0, p.from, p.first)
 	}
+	p.reportGapAtMoment()
 	p.flushGap()
 	p.state.checkPending()
 	if failure := p.state.firstFailure; failure != nil {
@@ -97,6 +99,17 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		p.result.OpenTransaction, p.result.Pending = &name, len(p.state.pending)
 	}
 	return err
+}
+
+// reportGapAtMoment reports the gap in which a replay up to a moment has ended. It sees no batch after that gap, so only
+// the name of the next log shows it.
+func (p *logReplay) reportGapAtMoment() {
+	if p.assessor == nil || p.first < 0 || p.readTo < p.log.Size || p.next > p.moment.Offset {
+		return
+	}
+	if next := p.view.Loaded().NextBaseOffset(p.log.ParsedName.BaseOffset); next > max(p.next, p.from) {
+		p.reportGap(p.log.Path, p.readTo, p.next, next)
+	}
 }
 
 // applyLastElection applies the newest leader election if it is before p.from, in the part of the log that is skipped.
@@ -128,7 +141,7 @@ func (p *logReplay) control(b *recordbatch.Batch, r *recordbatch.Record, c recor
 // batch reports gaps, and leader epochs that go backwards. It also advances the result's IntactOffset, up to the first gap.
 func (p *logReplay) batch(b *recordbatch.Batch) {
 	if base := b.BaseOffset(); p.first >= 0 && base > p.next && !p.damaged { // a fault explains the gap after it
-		p.reportGap(p.file, b.Position, p.next, base)
+		p.reportGap(p.log.Path, b.Position, p.next, base)
 	}
 	if b.LastOffset() >= p.from {
 		p.sawGap = p.sawGap || b.BaseOffset() > max(p.next, p.from)
@@ -137,7 +150,7 @@ func (p *logReplay) batch(b *recordbatch.Batch) {
 			p.result.IntactOffset = min(b.LastOffset(), p.last)
 		}
 	}
-	p.damaged = false
+	p.damaged, p.readTo = false, b.EndPosition()
 	if p.first < 0 {
 		p.first = b.BaseOffset()
 	}
@@ -182,7 +195,7 @@ func (p *logReplay) isCheckpointed(start epochStart) bool {
 }
 
 func (p *logReplay) at(code finding.Code, b *recordbatch.Batch) finding.Finding {
-	f := finding.At(code, p.file)
+	f := finding.At(code, p.log.Path)
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = b.BaseOffset(), b.LastOffset()
 	return f
