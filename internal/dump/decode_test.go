@@ -42,27 +42,29 @@ func TestWhenKafkasOwnTopicsAreDecoded(t *testing.T) {
 	}.run(t)
 }
 
+const otherLog = "../other-0/0.log"
+
 func TestUndecodableRecordIsDamageOnlyInKafkasOwnTopic(t *testing.T) {
-	cut := changes{offsetsLog: offsetCommit(3), "0.log": offsetCommit(3)}
+	cut := changes{offsetsLog: offsetCommit(3), otherLog: offsetCommit(3)}
 	const findings, records = `"type":"finding"`, `"type":"record"`
 	sampleCases{
 		{"its own topic", cut, offsetsLog, "json data auto", counts{findings: 1}},
 		{"a valid record", changes{offsetsLog: offsetCommit(0)}, offsetsLog, "json data auto", counts{findings: 0}},
-		{"another topic", cut, "0.log", "json data decode=__consumer_offsets use-schemas undecodable", counts{findings: 0, records: 1}},
+		{"another topic", cut, otherLog, "json data decode=__consumer_offsets use-schemas undecodable", counts{findings: 0, records: 1}},
 		{"with a value format", cut, offsetsLog, "json data auto undecodable redacted", counts{records: 1, "decoded": 0}},
 		{"a record that isn't decoded", cut, offsetsLog, "json data use-schemas undecodable", counts{records: 0}},
 	}.run(t)
 }
 
 func TestOnlyDamagedFindsUndecodableRecords(t *testing.T) {
-	cut := changes{offsetsLog: offsetCommit(3), "0.log": offsetCommit(3)}
+	cut := changes{offsetsLog: offsetCommit(3), otherLog: offsetCommit(3)}
 	const findings, batches = `"type":"finding"`, `"type":"batch"`
 	sampleCases{
 		{"headers", cut, offsetsLog, "json only-damaged", counts{findings: 1, batches: 1}},
 		{"raw records", cut, offsetsLog, "json only-damaged data", counts{findings: 1, batches: 1}},
 		{"decoded records", cut, offsetsLog, "json only-damaged data auto", counts{findings: 1, batches: 1}},
 		{"a valid record", changes{offsetsLog: offsetCommit(0)}, offsetsLog, "json only-damaged", counts{findings: 0, batches: 0}},
-		{"another topic", cut, "0.log", "json only-damaged", counts{findings: 0, batches: 0}},
+		{"another topic", cut, otherLog, "json only-damaged", counts{findings: 0, batches: 0}},
 	}.run(t)
 }
 

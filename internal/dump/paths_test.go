@@ -115,7 +115,8 @@ func TestLostRecordsAreReportedIfTheDumpWouldHaveShownThem(t *testing.T) {
 		{"a whole segment", emptied, ".", "%o", reported},
 		{"outside the range", half, ".", "%o to=1", silent},
 		{"after the limit", half, ".", "%o limit=1", silent},
-		{"a log that is named by itself", half, "0.log", "%o", silent},
+		{"a log that is named by itself", half, "0.log", "%o", reported},
+		{"its intact neighbour", half, "4.log", "%o", silent},
 	}.run(t)
 }
 
