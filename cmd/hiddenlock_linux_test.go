@@ -120,7 +120,7 @@ func TestASignOfLifeShowsABrokerWhoseLockIsHidden(t *testing.T) {
 				t.Parallel()
 				s := newShare(t)
 				s.live = func() { c.live(s) }
-				wantExit, want := outcome.Fine.ExitCode(), `"start":"no"`
+				wantExit, want := outcome.Incomplete.ExitCode(), `"start":"no"`
 				if slices.Contains(writingCommands, line) {
 					s.damageIndex()
 					wantExit, want = outcome.Failed.ExitCode(), "holds the .lock of the log directory on another machine"

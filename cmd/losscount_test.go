@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/status"
 )
@@ -111,7 +112,7 @@ func (l *lossyLog) checkFigures(row *status.DamageRow, loaded loadedLog) {
 	if ifStarted.Records < afterRepair.Records || afterRepair.MayBeMore && !ifStarted.MayBeMore {
 		l.Errorf("starting looks cheaper than the repair: %+v and %+v", ifStarted, afterRepair)
 	}
-	if fails := row.Effect().Kind == status.StartupFails; fails == loaded.loads {
+	if fails := row.Effect().Kind == effect.StartupFails; fails == loaded.loads {
 		l.Errorf("the log loads: %t, but the effect is %+v", loaded.loads, row.Effect())
 	}
 	if reuses := loaded.loads && loaded.end < l.end; reuses != row.IfStarted.ReusesOffsets {

@@ -172,8 +172,10 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		if said, exit := runOnArchive(t, "sanity-check", archive); exit != c.exit || !strings.Contains(said, c.want) {
 			t.Errorf("%s: exit %d, want %d and %q:\n%s", c.name, exit, c.exit, c.want, said)
 		}
-		if said, exit := runOnArchive(t, "status", archive); exit != c.exit || !strings.Contains(said, "start?  not applicable") {
-			t.Errorf("%s: status exits with %d, want %d and no answer:\n%s", c.name, exit, c.exit, said)
+		said, exit := runOnArchive(t, "status", archive)
+		isNotApplicable := strings.Contains(said, "start?  not applicable")
+		if exit != c.exit || strings.Contains(said, "start?  yes") || isNotApplicable != strings.Contains(said, packedLiveNote) {
+			t.Errorf("%s: status exits with %d, want %d and no yes:\n%s", c.name, exit, c.exit, said)
 		}
 	}
 }

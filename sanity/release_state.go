@@ -89,6 +89,9 @@ func (r *release) metaProperties(d *dirCheck) {
 		}
 		f := finding.At(finding.MetaPropertiesMalformed, d.dir.MetaProperties.Path)
 		f.Message = fmt.Sprintf(rule.what, r.name())
+		if d.dir.MetaProperties.Size == 0 {
+			f.Message = "the file is empty, so " + f.Message
+		}
 		f.Broker = "the broker does not start"
 		f.Internal.TooNew = d.dir.Meta().Value.Version == 1 && r.version.Before(2, 8)
 		d.report.add(f)

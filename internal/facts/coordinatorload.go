@@ -50,19 +50,9 @@ func (r *Replica) loadAt(ctx context.Context, topic topics.Topic, f *finding.Fin
 	case f.Code.Area() != finding.AreaLog:
 		return ""
 	case class == finding.BrokenBytes:
-		return r.loadAtDamagedBytes(ctx, topic, f)
+		return topiclog.LoadAtDamage(ctx, r.Partition, topic, f)
 	case class == finding.BadContent, class == finding.Misplaced:
 		return topiclog.MayFail
 	}
 	return ""
-}
-
-func (r *Replica) loadAtDamagedBytes(ctx context.Context, topic topics.Topic, f *finding.Finding) topiclog.Load {
-	log, size, err := r.Partition.OpenFile(f.File)
-	if err != nil {
-		return topiclog.MayFail
-	}
-	defer log.Close()
-	damaged := topiclog.DamagedRange{Log: log, Size: size, From: f.Position, To: f.EndPosition, NextOffset: f.Detail.ContinueOffset}
-	return damaged.Load(ctx, topic)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 )
 
 // predictedProblems returns the problems that the simulation of startup shows.
@@ -126,7 +126,7 @@ func (r *Replica) firstError(matches func(*finding.Finding) bool) (first *findin
 		if f.Severity != finding.Error || !matches(f) {
 			continue
 		}
-		if first == nil || triage.WorstFirst(f, first) < 0 {
+		if first == nil || faults.WorstFirst(f, first) < 0 {
 			first = f
 		}
 	}

@@ -32,13 +32,13 @@ func (c Class) HarmsLog() bool { return c == BrokenBytes || c == LacksBatches ||
 // NeedsBatches reports whether the remedy is to take batches from the other copies.
 func (c Class) NeedsBatches() bool { return c.HarmsLog() || c == Lagging }
 
-// effect says whether a finding in a log dir's own files prevents the broker from starting. Every
+// startupEffect says whether a finding in a log dir's own files prevents the broker from starting. Every
 // code's Explanation has one. For files in a partition, package startup predicts the effect
 // instead.
-type effect uint8
+type startupEffect uint8
 
 const (
-	_ effect = iota
+	_ startupEffect = iota
 	brokerStarts
 	brokerStops
 )

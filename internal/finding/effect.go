@@ -1,6 +1,11 @@
 package finding
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding/effect"
+)
 
 // IsUnreadable reports whether the code is for bytes that are no valid batch. What those cost depends on what follows
 // them in the log, so such a code has no fixed consequence.
@@ -15,11 +20,30 @@ func SetUsualEffect(f *Finding) {
 	case !f.Code.IsUnreadable() || !strings.HasSuffix(f.File, ".log"):
 	case f.Severity == Warning && f.Code.IsTail(): // as a crash leaves it
 		f.Broker = "recovery truncates the log here"
-	case f.Severity == Error && f.Detail.BeforeLogStart:
-		f.Broker = "no consumer reads this part before the log start offset, but a broker's recovery can truncate the log here"
 	case f.Severity == Error:
-		f.Broker = "consumers can get stuck here, and a broker's recovery can truncate the log here"
+		f.Broker = f.EffectOnReadersAnd("a broker's recovery can truncate the log here")
 	}
+}
+
+// EffectOnReaders says what damaged bytes do as long as they stay in their log.
+func (f *Finding) EffectOnReaders() string {
+	if f.Detail.BeforeLogStart && f.Internal.AtDamage != effect.NobodyReads {
+		return "no consumer reads this part before the log start offset"
+	}
+	return cmp.Or(f.Internal.AtDamage, effect.ReadersOf(f.File).AtDamage).AtDamage()
+}
+
+// EffectOnReadersAnd continues the EffectOnReaders with what a recovery does.
+func (f *Finding) EffectOnReadersAnd(recovery string) string {
+	if f.HasReaders() {
+		return f.EffectOnReaders() + ", and " + recovery
+	}
+	return f.EffectOnReaders() + ", but " + recovery
+}
+
+// HasReaders reports whether anybody reads the damaged part of a log.
+func (f *Finding) HasReaders() bool {
+	return !f.Detail.BeforeLogStart && f.Internal.AtDamage != effect.NobodyReads
 }
 
 // IsAboutIndexZeros reports whether the code is for the zeros after the entries of an .index or a .timeindex.

@@ -91,6 +91,14 @@ type Detail struct {
 // Records returns how many records are affected, without deleted ones. It is −1 if the finding doesn't have
 // the number.
 func (f *Finding) Records() int64 {
+	if f.Detail.LostRecords != nil && f.Internal.StoredRecords == nil {
+		return max(f.OwnRecords(), *f.Detail.LostRecords)
+	}
+	return f.OwnRecords()
+}
+
+// OwnRecords is Records without the intact ones that a recovery would delete after the damage.
+func (f *Finding) OwnRecords() int64 {
 	if f.Internal.StoredRecords != nil {
 		return *f.Internal.StoredRecords
 	}
@@ -104,9 +112,6 @@ func (f *Finding) Records() int64 {
 	betweenNeighbours := f.Detail.ContinueOffset != nil && !f.Code.IsTail() && !f.SpoilsContent()
 	if betweenNeighbours || f.Code == BatchCRCMismatch {
 		records = min(records, max(1, f.EndPosition-f.Position))
-	}
-	if f.Detail.LostRecords != nil {
-		records = max(records, *f.Detail.LostRecords)
 	}
 	return records
 }

@@ -1,10 +1,14 @@
 package finding
 
+import "github.com/kafsck/kafsck/internal/finding/effect"
+
 // Internal has what kafsck's own commands know about some findings, beyond their Detail. JSON omits it, so a finding that
 // was read from a file has none of it.
 type Internal struct {
 	// AfterTruncation means that a recovery wouldn't reach the damage, because it truncates the log at an earlier one.
 	AfterTruncation bool
+	// AtDamage is what damaged bytes do to the readers of their log. It is effect.None if that is the usual effect in their partition.
+	AtDamage effect.Kind
 	// DeclaredOffset is what a damaged header gives as the first offset, or −1 without a header. It is only set if
 	// that isn't the finding's Offset, and keeps the finding's fingerprint unchanged.
 	DeclaredOffset *int64
@@ -15,6 +19,8 @@ type Internal struct {
 	// EscapesRecovery means that the next startup leaves damaged bytes in the log, for example after a clean shutdown.
 	// Detail.LostBatches and Detail.LostRecords are then about a later recovery.
 	EscapesRecovery bool
+	// MayLackMore means that no file shows where the missing records end.
+	MayLackMore bool
 	// MisleadsNobody means that the file was checked for every kind of harm, and does none.
 	MisleadsNobody bool
 	// NegativeEpoch means that a leader-epoch-checkpoint is malformed only because it has a negative number, which
@@ -36,6 +42,8 @@ type Internal struct {
 	// finding. It is only set if a later entry does more harm, and so determines Offset. It keeps the older form
 	// of the finding's fingerprint unchanged, by which other tools match findings between runs.
 	OffsetOfFirstEntry *int64
+	// StopsStartup means that a broker fails at a malformed text file.
+	StopsStartup bool
 	// StoredRecords is the number of records in the directory or files that the finding is about, if they were counted.
 	StoredRecords *int64
 	// TooNew means that the data is intact, but that the Kafka release given by the user can't read it.

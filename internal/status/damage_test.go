@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 )
@@ -73,7 +74,7 @@ func TestAnIndexMisleadsBesideALoss(t *testing.T) {
 	skips := impact.Impact{Outcome: impact.Misleads, Harm: finding.RecordsSkipped}
 	loses := impactOf(impact.Loses, 3)
 	row := damageOf(remedies{costing("a-0", skips, impactOf(impact.Fixed, 0))}, nil, []repair.Figures{{Partition: "a-0", IfStarted: loses, AfterRepair: loses}})[0]
-	if ifStarted, _ := row.Figures(); ifStarted.Records != 3 || row.Effect() != (Effect{Kind: IndexMisleads, Harm: finding.RecordsSkipped}) {
+	if ifStarted, _ := row.Figures(); ifStarted.Records != 3 || row.Effect() != (Effect{Kind: effect.IndexMisleads, Harm: finding.RecordsSkipped}) {
 		t.Errorf("got %+v", row)
 	}
 }

@@ -2,78 +2,54 @@ package status
 
 import (
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 )
 
 // Effect is the worst that the faults of a row do until they are repaired, apart from the records that its Figures count. The
 // zero value means that they do nothing else.
 type Effect struct {
-	Kind EffectKind
+	Kind effect.Kind
 	// Harm says how an index misleads. It is "" if that is unknown, and for the other kinds.
 	Harm finding.Harm
 }
 
-// EffectKind is a kind of Effect.
-type EffectKind uint8
-
-// The kinds.
-const (
-	NoEffect        EffectKind = iota
-	StartupFails               // the broker, its log dir or the partition doesn't come up
-	ConsumersStop              // at damaged bytes that stay in the log, or at a transaction that stays open
-	RecordsHidden              // the broker sets the log's end too low, and gives the offsets of intact records to new ones
-	LaterRecordsCut            // recovery truncates the log at damage that is in an index, or at the end of an older segment
-	FilesDiscarded             // the broker deletes them or sets them aside, which may be intended
-	IndexMisleads
-	RetriesMayDuplicate // because the broker has forgotten its producers
-	DeletionsUndone     // because the log start offset is lost
-	UploadsStop         // so that the disk fills up
-	GroupsStop          // because their coordinator can't load the log
-	GroupsMayStop       // because it may fail to, or waits for an open transaction
-	CommitsSkipped      // the group coordinator loads the log, but not the rest of a damaged segment
-	ProducersMayFail    // because the transaction coordinator may only load a part of the log
-	DamageIsLoaded      // a coordinator takes damaged records for valid
-	FaultStays          // and nothing more is known about it
-	RecordsFetched      // the broker gets them from the leader by itself
-	FixedAtStartup
-)
-
 // effectsOfCodes say what some faults do that cost no records.
-var effectsOfCodes = map[finding.Code]EffectKind{
-	finding.SnapshotMissing:      RetriesMayDuplicate,
-	finding.LogStartLost:         DeletionsUndone,
-	finding.UploadBlocked:        UploadsStop,
-	finding.CoordinatorFails:     GroupsMayStop,
-	finding.TransactionAbandoned: ConsumersStop,
+var effectsOfCodes = map[finding.Code]effect.Kind{
+	finding.SnapshotMissing:      effect.RetriesMayDuplicate,
+	finding.LogStartLost:         effect.DeletionsUndone,
+	finding.UploadBlocked:        effect.UploadsStop,
+	finding.CoordinatorFails:     effect.GroupsMayStop,
+	finding.TransactionAbandoned: effect.ConsumersStop,
 }
 
 // Effect returns what happens if the broker starts with the files as they are.
 func (row *DamageRow) Effect() Effect {
 	switch i := row.IfStarted; {
 	case i.Outcome == impact.StartupFails:
-		return Effect{Kind: StartupFails}
-	case row.effectOnCoordinator() != NoEffect:
+		return Effect{Kind: effect.StartupFails}
+	case row.effectOnCoordinator() != effect.None:
 		return Effect{Kind: row.effectOnCoordinator()}
 	case row.onlyLacksState():
 		return Effect{}
 	case i.BlocksConsumers:
-		return Effect{Kind: ConsumersStop}
+		return Effect{Kind: effect.ReadersOfPartition(row.Place()).AtDamage}
 	case row.HidesRecords && i.CostsRecords():
-		return Effect{Kind: RecordsHidden}
+		return Effect{Kind: effect.RecordsHidden}
 	case row.cutsMoreThanItsDamage():
-		return Effect{Kind: LaterRecordsCut}
+		return Effect{Kind: effect.LaterRecordsCut}
 	case i.Outcome == impact.Discards:
-		return Effect{Kind: FilesDiscarded}
+		return Effect{Kind: effect.FilesDiscarded}
 	case i.Outcome == impact.Misleads, i.Harm != "":
-		return Effect{Kind: IndexMisleads, Harm: i.Harm}
-	case i.Outcome == impact.Stays && effectsOfCodes[row.Code] != NoEffect:
+		return Effect{Kind: effect.IndexMisleads, Harm: i.Harm}
+	case i.Outcome == impact.Stays && effectsOfCodes[row.Code] != effect.None:
 		return Effect{Kind: effectsOfCodes[row.Code]}
 	case i.Outcome == impact.Stays:
-		return Effect{Kind: FaultStays}
+		return Effect{Kind: effect.FaultStays}
 	case i.Outcome == impact.Fetches:
-		return Effect{Kind: RecordsFetched}
+		return Effect{Kind: effect.RecordsFetched}
 	case i.Outcome == impact.Fixed:
-		return Effect{Kind: FixedAtStartup}
+		return Effect{Kind: effect.FixedAtStartup}
 	}
 	return Effect{}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
@@ -16,14 +17,14 @@ func TestTheEffectInAnInternalTopic(t *testing.T) {
 		code      finding.Code
 		outcome   impact.Outcome
 		load      topiclog.Load
-		want      EffectKind
+		want      effect.Kind
 	}{
-		{groups, finding.RecordsMissing, impact.Loses, topiclog.Loads, NoEffect},
-		{groups, finding.IndexMissing, impact.Fixed, topiclog.Loads, FixedAtStartup},
-		{groups, finding.CoordinatorFails, impact.Stays, topiclog.Fails, GroupsMayStop},
-		{groups, finding.TransactionAbandoned, impact.Stays, topiclog.Loads, GroupsMayStop},
-		{transactions, finding.LogZeroHole, impact.Loses, topiclog.LoadAtException(topics.TransactionState), ProducersMayFail},
-		{transactions, finding.BatchCRCMismatch, impact.MayLose, topiclog.LoadsDamaged, DamageIsLoaded},
+		{groups, finding.RecordsMissing, impact.Loses, topiclog.Loads, effect.None},
+		{groups, finding.IndexMissing, impact.Fixed, topiclog.Loads, effect.FixedAtStartup},
+		{groups, finding.CoordinatorFails, impact.Stays, topiclog.Fails, effect.GroupsMayStop},
+		{groups, finding.TransactionAbandoned, impact.Stays, topiclog.Loads, effect.GroupsMayStop},
+		{transactions, finding.LogZeroHole, impact.Loses, topiclog.LoadAtException(topics.TransactionState), effect.ProducersMayFail},
+		{transactions, finding.BatchCRCMismatch, impact.MayLose, topiclog.LoadsDamaged, effect.DamageIsLoaded},
 	} {
 		row := DamageRow{Partition: &c.partition, Code: c.code, IfStarted: impact.Impact{Outcome: c.outcome}, Coordinator: c.load}
 		row.IfStarted.BlocksConsumers = c.outcome == impact.Loses // as the damage would in any other topic

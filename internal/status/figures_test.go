@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 )
 
@@ -85,22 +86,22 @@ func TestTheEffectOfARow(t *testing.T) {
 	blocking := impact.Impact{Outcome: impact.Loses, Records: 3, BlocksConsumers: true, Harm: finding.SlowFetches}
 	for name, c := range map[string]struct {
 		row  DamageRow
-		want EffectKind
+		want effect.Kind
 	}{
-		"only a loss":               {DamageRow{IfStarted: impactOf(impact.Loses, 3)}, NoEffect},
-		"damaged bytes":             {DamageRow{IfStarted: blocking}, ConsumersStop},
-		"a failure":                 {DamageRow{IfStarted: blocking.WithFailedStartup()}, StartupFails},
-		"a stray directory":         {DamageRow{IfStarted: impactOf(impact.Discards, 3)}, FilesDiscarded},
-		"an index":                  {DamageRow{IfStarted: only(impact.Misleads)}, IndexMisleads},
-		"a harmless index":          {DamageRow{IfStarted: only(impact.MisleadsNobody)}, NoEffect},
-		"no snapshot":               {DamageRow{Code: finding.SnapshotMissing, IfStarted: only(impact.Stays)}, RetriesMayDuplicate},
-		"an unloadable log":         {DamageRow{Code: finding.CoordinatorFails, IfStarted: only(impact.Stays)}, GroupsMayStop},
-		"a log end that is too low": {DamageRow{IfStarted: impactOf(impact.Loses, 3), HidesRecords: true}, RecordsHidden},
-		"a torn older segment":      {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 9), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, LaterRecordsCut},
-		"a torn newest segment":     {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 3), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, NoEffect},
-		"another lasting fault":     {DamageRow{Code: finding.OwnerMismatch, IfStarted: only(impact.Stays)}, FaultStays},
-		"a follower":                {DamageRow{IfStarted: only(impact.Fetches)}, RecordsFetched},
-		"a missing index":           {DamageRow{IfStarted: only(impact.Fixed)}, FixedAtStartup},
+		"only a loss":               {DamageRow{IfStarted: impactOf(impact.Loses, 3)}, effect.None},
+		"damaged bytes":             {DamageRow{IfStarted: blocking}, effect.ConsumersStop},
+		"a failure":                 {DamageRow{IfStarted: blocking.WithFailedStartup()}, effect.StartupFails},
+		"a stray directory":         {DamageRow{IfStarted: impactOf(impact.Discards, 3)}, effect.FilesDiscarded},
+		"an index":                  {DamageRow{IfStarted: only(impact.Misleads)}, effect.IndexMisleads},
+		"a harmless index":          {DamageRow{IfStarted: only(impact.MisleadsNobody)}, effect.None},
+		"no snapshot":               {DamageRow{Code: finding.SnapshotMissing, IfStarted: only(impact.Stays)}, effect.RetriesMayDuplicate},
+		"an unloadable log":         {DamageRow{Code: finding.CoordinatorFails, IfStarted: only(impact.Stays)}, effect.GroupsMayStop},
+		"a log end that is too low": {DamageRow{IfStarted: impactOf(impact.Loses, 3), HidesRecords: true}, effect.RecordsHidden},
+		"a torn older segment":      {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 9), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, effect.LaterRecordsCut},
+		"a torn newest segment":     {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 3), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, effect.None},
+		"another lasting fault":     {DamageRow{Code: finding.OwnerMismatch, IfStarted: only(impact.Stays)}, effect.FaultStays},
+		"a follower":                {DamageRow{IfStarted: only(impact.Fetches)}, effect.RecordsFetched},
+		"a missing index":           {DamageRow{IfStarted: only(impact.Fixed)}, effect.FixedAtStartup},
 	} {
 		if got := c.row.Effect(); got.Kind != c.want {
 			t.Errorf("%s: got %+v", name, got)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/impact"
@@ -113,23 +114,16 @@ func (d Damage) GroupRisks() (ifStarted, afterRepair GroupRisk) {
 	return ifStarted, afterRepair
 }
 
-// effectOnCoordinator returns NoEffect if the coordinator loads every record that is left, and none that is damaged.
-func (row *DamageRow) effectOnCoordinator() EffectKind {
-	switch load := row.Coordinator; {
-	case load.MayMissIntactRecords() && row.internalTopic() == topics.TransactionState:
-		return ProducersMayFail
-	case load == topiclog.Fails && row.IfStarted.Outcome != impact.Stays:
-		return GroupsStop
-	case load == topiclog.Fails, load == topiclog.MayFail:
-		return GroupsMayStop
-	case row.Code == finding.TransactionAbandoned && row.internalTopic() == topics.ConsumerOffsets: // they wait for stable offsets
-		return GroupsMayStop
-	case load == topiclog.LoadsPart:
-		return CommitsSkipped
-	case load == topiclog.LoadsDamaged:
-		return DamageIsLoaded
+// effectOnCoordinator returns effect.None if the coordinator loads every record that is left, and none that is damaged.
+func (row *DamageRow) effectOnCoordinator() effect.Kind {
+	topic := row.internalTopic()
+	ofLoad := row.Coordinator.Effect(topic)
+	failsOnlyAsLeader := ofLoad == effect.GroupsStop && row.IfStarted.Outcome == impact.Stays
+	waitsForStableOffsets := ofLoad != effect.GroupsStop && row.Code == finding.TransactionAbandoned && topic == topics.ConsumerOffsets
+	if failsOnlyAsLeader || waitsForStableOffsets {
+		return effect.GroupsMayStop
 	}
-	return NoEffect
+	return ofLoad
 }
 
 // onlyLacksState reports whether a coordinator loads all records that are left. The Figures then say everything, because no

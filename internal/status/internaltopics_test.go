@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -299,16 +300,16 @@ func TestWhetherTheCoordinatorLoadsDamagedBytes(t *testing.T) {
 		position int
 		bytes    string
 		load     topiclog.Load
-		effect   status.EffectKind
+		effect   effect.Kind
 		groups   string
 	}{
-		"a committed offset":     {committedOffset, "\x10", topiclog.LoadsDamaged, status.DamageIsLoaded, "b"},
-		"the length of a record": {firstRecord, "\x02", topiclog.Fails, status.GroupsStop, "a b"},
-		"zeros":                  {0, strings.Repeat("\x00", 80), topiclog.Fails, status.GroupsStop, "a b"},
-		"the magic":              {magic, "\x12", topiclog.Fails, status.GroupsStop, "a b"},
-		"a length past the end":  {length, "\x10", topiclog.LoadsPart, status.CommitsSkipped, "a b"},
-		"a count of zero":        {count, "\x00", topiclog.LoadsDamaged, status.DamageIsLoaded, "b"},
-		"the last offset":        {lastOffsetDelta, "\x12", topiclog.MayFail, status.GroupsMayStop, "a b"},
+		"a committed offset":     {committedOffset, "\x10", topiclog.LoadsDamaged, effect.DamageIsLoaded, "b"},
+		"the length of a record": {firstRecord, "\x02", topiclog.Fails, effect.GroupsStop, "a b"},
+		"zeros":                  {0, strings.Repeat("\x00", 80), topiclog.Fails, effect.GroupsStop, "a b"},
+		"the magic":              {magic, "\x12", topiclog.Fails, effect.GroupsStop, "a b"},
+		"a length past the end":  {length, "\x10", topiclog.LoadsPart, effect.CommitsSkipped, "a b"},
+		"a count of zero":        {count, "\x00", topiclog.LoadsDamaged, effect.DamageIsLoaded, "b"},
+		"the last offset":        {lastOffsetDelta, "\x12", topiclog.MayFail, effect.GroupsMayStop, "a b"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			// The damage is in b's last commit. A second segment keeps it away from startup.

@@ -281,7 +281,7 @@ func intactPart(p *repair.Remedy) string {
 // missingRecords calls records lost only if no replica is left that may have them.
 func missingRecords(p *repair.Remedy, name, records string) string {
 	switch {
-	case p.WaitsFor != nil && p.WaitsFor.MisnamedLog != "":
+	case mayBeInOtherFile(p):
 		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.MisnamedLog)
 	case p.Action == advice.ToRebuildMetadata: // its advice already considers the other nodes
 		// The log may have lost far more, but the records that a snapshot covers aren't counted.

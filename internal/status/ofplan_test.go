@@ -17,21 +17,23 @@ func TestWhatComesBeforeARepair(t *testing.T) {
 	byHand := problemWith(finding.MetaPropertiesMalformed, ofLogDir, waitsFor(decision.Decision{Kind: decision.Manual}))
 	metadata := metadataProblem(run("rebuild"))
 	gap := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost, Recommended: run("decide")}))
+	renamed := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost, MisnamedLog: "0.log.gz", Recommended: run("gunzip")}))
 	torn := problemWith(finding.LogTornTail, leftToStartup)
 	for name, c := range map[string]struct {
-		problems remedies
-		first    repair.First
-		isFilled bool // the plan has no decision about the problem
-		want     string
+		problems   remedies
+		first      repair.First
+		isFilled   bool // the plan has no decision about the problem
+		comesFirst bool
 	}{
 		"no problem":                   {first: repair.First{Next: run("start")}},
-		"a file of the log dir":        {problems: remedies{byHand, gap}, first: repair.First{Next: run("edit")}, want: "edit"},
-		"behind what startup repairs":  {problems: remedies{torn, byHand}, first: repair.First{Next: run("edit")}, want: "edit"},
+		"a file of the log dir":        {problems: remedies{byHand, gap}, first: repair.First{Next: run("edit")}, comesFirst: true},
+		"behind what startup repairs":  {problems: remedies{torn, byHand}, first: repair.First{Next: run("edit")}, comesFirst: true},
 		"the plan deals with it":       {problems: remedies{byHand}, first: repair.First{Next: run("edit")}, isFilled: true},
 		"status begins with a repair":  {problems: remedies{byHand}, first: repair.First{Next: advice.Repair([]string{"data"})}},
 		"it asks the cluster":          {problems: remedies{byHand}, first: repair.First{Next: run("ask"), Question: new(advice.Question)}},
-		"the metadata log":             {problems: remedies{metadata}, first: repair.First{Next: run("rebuild")}, want: "rebuild"},
+		"the metadata log":             {problems: remedies{metadata}, first: repair.First{Next: run("rebuild")}, comesFirst: true},
 		"it begins with another thing": {problems: remedies{metadata}, first: repair.First{Next: run("other")}},
+		"a file that has the records":  {problems: remedies{gap, renamed}, first: repair.First{Next: run("gunzip")}, comesFirst: true},
 		"a decision of the repair":     {problems: remedies{gap}, first: repair.First{Next: run("decide")}},
 	} {
 		r := &Report{Problems: c.problems, First: c.first}
@@ -40,10 +42,8 @@ func TestWhatComesBeforeARepair(t *testing.T) {
 				r.openDecisions = append(r.openDecisions, p.WaitsFor)
 			}
 		}
-		step := r.prerequisite()
-		checkStep(t, name, step, c.want)
-		if remindsToCheck := addsInstruction(step, "repeat this check"); remindsToCheck != (c.want != "") {
-			t.Errorf("%s: %+v", name, step.More)
+		if got := r.prerequisite(); (got != nil) != c.comesFirst {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }

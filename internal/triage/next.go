@@ -15,12 +15,8 @@ import (
 	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 )
-
-// WorstFirst orders findings by severity, then by the records at stake.
-func WorstFirst(a, b *finding.Finding) int {
-	return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(b.Records(), a.Records()))
-}
 
 // fault is the finding that the next step is about, with what the rules need to know about it.
 type fault struct {
@@ -124,7 +120,7 @@ func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 		return f.Detail.Baseline || f.Severity == finding.Info
 	})
 	slices.SortStableFunc(findings, func(a, b *finding.Finding) int {
-		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(failingWarning(b), failingWarning(a)), WorstFirst(a, b))
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(failingWarning(b), failingWarning(a)), faults.WorstFirst(a, b))
 	})
 	return slices.DeleteFunc(findings, func(f *finding.Finding) bool { return f.Severity < findings[0].Severity })
 }

@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"path/filepath"
+
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
@@ -29,6 +31,16 @@ func UnevenEndsNote(partitions int) string {
 	}
 	return "if all brokers lost power, run kafsck repair with --catch-up '*', because the replicas of " +
 		text.Count(partitions, "partition") + " end at different offsets"
+}
+
+// AboutLostEnds says that a crash has taken the ends of the logs in some partition directories. It names them, so that "normal"
+// isn't applied to other faults.
+func AboutLostEnds(dirs []string) string {
+	var partitions []string
+	for _, dir := range dirs {
+		partitions = append(partitions, filepath.Base(dir))
+	}
+	return AsSentence(crash.Sentence(len(partitions)), ".") + " This applies to " + text.FirstFew(partitions) + "."
 }
 
 // CrashHeading begins a screen with the sentence about a crash that has taken the ends of some logs, unless there are none.

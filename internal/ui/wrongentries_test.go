@@ -13,12 +13,12 @@ func TestTheFaultsOfAnIndexAreCombinedFromTheirFields(t *testing.T) {
 	entries.Detail.FirstMessage = "wrong"
 	entries.Detail.Count = 2
 	entries.Detail.LastSlot = 2
-	entries.SetConsequence("harmless")
+	entries.SetEffects(finding.Effect{Harm: finding.SlowFetches, Text: "slow"})
 	other := finding.At(finding.IndexZeroHole, "0.index")
 	other.Slot = 9
-	other.SetEffects(finding.Effect{Harm: finding.SlowFetches, Text: "slow"})
+	other.SetConsequence("harmless")
 
-	got := Problems([]finding.Finding{entries, other})[0]
+	got := Problems([]finding.Finding{other, entries})[0]
 	if got.Broker != "slow" || got.Message != "3 entries are wrong, such as entry 1: wrong (also found: index-zero-hole)" {
 		t.Errorf("got %q → %q", got.Message, got.Broker)
 	}

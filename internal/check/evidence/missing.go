@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -296,6 +297,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	ignored := a.partition.IgnoredLogs(m.First, m.Last)
 	unreadable := a.unreadableLog(m)
 	f.Internal.UnreadLog = unreadable
+	f.Internal.MayLackMore = m.MayBeMore
 	state := "lost"
 	switch {
 	case unreadable != "":
@@ -336,7 +338,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	case maxOffset < math.MaxInt64 && a.followsDamage(m): // the finding about that damage says what consumers get
 		f.Broker = "replication never fills the gap"
 	case maxOffset < math.MaxInt64: // between two logs
-		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
+		f.Broker = "the broker doesn't notice: " + effect.ReadersOf(f.File).Name + " skip the gap, and replication never fills it"
 	case f.Internal.InCopy:
 		f.Broker = "this copy ends too early, so its readers don't get these records"
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/text"
@@ -62,17 +63,20 @@ type misfetch struct {
 	text string // follows "lookups of offsets …"
 }
 
-var (
-	startsLate   = misfetch{finding.RecordsSkipped, "start too late and miss their records"}
-	failsInBatch = misfetch{finding.FetchesFail, "start inside a batch and fail: consumers get an error"}
-)
+var startsLate = misfetch{finding.RecordsSkipped, "start too late and miss their records"}
+
+func (s *Loaded) failsInBatch() misfetch {
+	return misfetch{finding.FetchesFail, "start inside a batch and fail: " + s.readers() + " get an error"}
+}
+
+func (s *Loaded) readers() string { return effect.ReadersOf(s.Offsets.File).Name }
 
 // findsNothing returns the end of a fetch that finds no batch in the segment. LocalLog.read then tries the next one.
 func (s *Loaded) findsNothing(where string) misfetch {
 	if s.End.Newest {
-		return misfetch{finding.ConsumersHang, "start " + where + " and find nothing: consumers hang"}
+		return misfetch{finding.ConsumersHang, "start " + where + " and find nothing: " + s.readers() + " hang"}
 	}
-	return misfetch{finding.RecordsSkipped, "start " + where + " and find nothing: consumers skip to the next segment"}
+	return misfetch{finding.RecordsSkipped, "start " + where + " and find nothing: " + s.readers() + " skip to the next segment"}
 }
 
 // fetchEffects returns an effect for each kind of harm to fetches, which names the longest range of offsets with it.
@@ -99,7 +103,7 @@ func (s *Loaded) fetchEffects(ctx context.Context) (effects []finding.Effect) {
 		case e.atBatch():
 			end = startsLate
 		case ctx.Err() != nil:
-			end = failsInBatch
+			end = s.failsInBatch()
 		default:
 			end = reader.fetch(int64(e.position), low)
 		}
@@ -146,7 +150,7 @@ func (r *misreader) fetch(position, target int64) misfetch {
 		r.headersLeft--
 		batch, thrown, err := h.Next()
 		if thrown != nil || err != nil {
-			return failsInBatch
+			return r.failsInBatch()
 		}
 		if batch == nil && !search.Found {
 			return r.findsNothing("inside a batch")
@@ -158,5 +162,5 @@ func (r *misreader) fetch(position, target int64) misfetch {
 			break
 		}
 	}
-	return failsInBatch // the broker throws, or sends bytes that fail the consumer's check
+	return r.failsInBatch() // the broker throws, or sends bytes that fail the consumer's check
 }

@@ -25,7 +25,7 @@ func TestAFetchFromBytesThatLookLikeBatches(t *testing.T) {
 		{"too many headers were read to find that out", [][]byte{high}, 20, 1, finding.FetchesFail},
 	} {
 		log := bytes.NewReader(bytes.Join(c.batches, nil))
-		reader := misreader{Loaded: &Loaded{Log: log, End: End{Size: log.Size()}}, headersLeft: c.headersLeft}
+		reader := misreader{Loaded: &Loaded{Offsets: new(Offsets), Log: log, End: End{Size: log.Size()}}, headersLeft: c.headersLeft}
 		if got := reader.fetch(0, c.target).harm; got != c.want {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}

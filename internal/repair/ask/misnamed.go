@@ -100,8 +100,7 @@ func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice
 	if mayBeUnrelated {
 		step.More = append(step.More, advice.Do("if the file doesn't have the missing records, move it out of the log dir"))
 	}
-	step.More = append(step.More, advice.Do("afterwards, repeat this check"))
-	return brief, step
+	return brief, step.WithRecheck()
 }
 
 // aboutOthers returns the sentence about all files but the first, or "". It only saves some rounds, because the next check

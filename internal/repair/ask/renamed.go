@@ -49,8 +49,8 @@ func recommendRestoring(d *decision.Decision, r *survey.Replica) {
 		instruction += aboutOthers(first, logs[1:])
 	}
 	step := advice.Change(instruction)
-	step.More = []advice.Step{moveOutInstead(first.PossibleCopy), advice.Do("afterwards, repeat this check")}
-	d.Recommend(advice.ToRestore, step)
+	step.More = []advice.Step{moveOutInstead(first.PossibleCopy)}
+	d.Recommend(advice.ToRestore, step.WithRecheck())
 	d.MisnamedLog = first.Name
 	d.ShortAdvice = brief
 }

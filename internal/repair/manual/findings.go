@@ -97,7 +97,7 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		if slices.ContainsFunc(dir.Findings, func(o *finding.Finding) bool { return o.Code == finding.ReleaseMismatch }) {
 			d.ShortAdvice = "don't edit it: use a matching Kafka release first"
 		} else {
-			offerToEditMeta(d, f)
+			offerToEditMeta(d, f, dir)
 		}
 	case finding.MetaPropertiesConflict:
 		if dir.Evidence.DiskWithMoreIDs() != nil {
@@ -167,7 +167,7 @@ func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.L
 }
 
 // offerToEditMeta says where to find the values for a malformed meta.properties. No command can supply them.
-func offerToEditMeta(d *decision.Decision, f *finding.Finding) {
+func offerToEditMeta(d *decision.Decision, f *finding.Finding, dir *facts.LogDir) {
 	const sources = "copy the values from the meta.properties in another log dir of this broker, but not directory.id. " +
 		"If it has no other log dir, take cluster.id from another node or an old server.log, and node.id from server.properties. " +
 		"With KRaft, the file also needs the line version=1"
@@ -175,7 +175,9 @@ func offerToEditMeta(d *decision.Decision, f *finding.Finding) {
 	d.Recommended = advice.Change("correct " + f.File + " by hand")
 	d.Recommended.More = []advice.Step{advice.Do(sources)}
 	d.Choices = []advice.Step{advice.Change("correct the file by hand while the broker is stopped: " + sources)}
-	d.Look = advice.Do("to see what can still be read", advice.Kafsck("dump").Paths(f.File))
+	if dir.Evidence.Listing.Meta().Size > 0 {
+		d.Look = advice.Do("to see what can still be read", advice.Kafsck("dump").Paths(f.File))
+	}
 }
 
 // offerToRenameMeta is for an incomplete meta.properties. With ZooKeeper, a broker writes that file if it is absent.

@@ -1,10 +1,14 @@
 package topiclog
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -36,6 +40,50 @@ func (l Load) Worse(other Load) Load {
 
 // MayMissIntactRecords reports whether the coordinator may lack more than the damaged records.
 func (l Load) MayMissIntactRecords() bool { return l.Worse(LoadsPart) == l }
+
+// Effect returns what applications see after the load. It is effect.None if the coordinator gets every record that is left, and
+// none that is damaged.
+func (l Load) Effect(topic topics.Topic) effect.Kind {
+	switch {
+	case l.MayMissIntactRecords() && topic == topics.TransactionState:
+		return effect.ProducersMayFail
+	case l == Fails:
+		return effect.GroupsStop
+	case l == MayFail:
+		return effect.GroupsMayStop
+	case l == LoadsPart:
+		return effect.CommitsSkipped
+	case l == LoadsDamaged:
+		return effect.DamageIsLoaded
+	}
+	return effect.None
+}
+
+// FindEffectOnCoordinator adds to a finding about damaged bytes what they do if a coordinator loads them. p may be nil.
+func FindEffectOnCoordinator(ctx context.Context, p *logdir.Partition, f *finding.Finding) {
+	if p == nil || f.Code.Class() != finding.BrokenBytes || !f.HasReaders() {
+		return
+	}
+	topic := topics.ForDirectory(p.ParsedName.String())
+	if !topic.HasCoordinator() {
+		return
+	}
+	f.Internal.AtDamage = cmp.Or(LoadAtDamage(ctx, p, topic, f).Effect(topic), effect.StateIsMissing)
+	if !f.Code.IsTail() { // the effect of a damaged end depends on how the broker was stopped
+		finding.SetUsualEffect(f)
+	}
+}
+
+// LoadAtDamage returns how far a coordinator gets at the damaged bytes of a finding.
+func LoadAtDamage(ctx context.Context, p *logdir.Partition, topic topics.Topic, f *finding.Finding) Load {
+	log, size, err := p.OpenFile(f.File)
+	if err != nil {
+		return MayFail
+	}
+	defer log.Close()
+	damaged := DamagedRange{Log: log, Size: size, From: f.Position, To: f.EndPosition, NextOffset: f.Detail.ContinueOffset}
+	return damaged.Load(ctx, topic)
+}
 
 // LoadAtException returns the load if a coordinator can't parse something. That of transactions only logs the exception.
 func LoadAtException(topic topics.Topic) Load {

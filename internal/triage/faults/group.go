@@ -48,9 +48,10 @@ func Group(findings []*finding.Finding) (all []Fault) {
 		all = append(all, groupInPartition(related)...)
 	}
 	for _, fault := range all {
-		slices.SortStableFunc(fault, MostHarmfulFirst)
+		slices.SortStableFunc(fault, WorstFirst)
 	}
-	slices.SortStableFunc(all, func(a, b Fault) int { return MostHarmfulFirst(a.Lead(), b.Lead()) })
+	slices.SortStableFunc(all, func(a, b Fault) int { return WorstFirst(a.Lead(), b.Lead()) })
+	putHeadlineFirst(all)
 	return all
 }
 

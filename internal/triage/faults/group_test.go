@@ -90,9 +90,35 @@ func TestTheMostHarmfulFaultComesFirst(t *testing.T) {
 	}
 	for i, worse := range want {
 		for _, milder := range want[i+1:] {
-			if MostHarmfulFirst(worse, milder) >= 0 || MostHarmfulFirst(milder, worse) <= 0 {
+			if WorstFirst(worse, milder) >= 0 || WorstFirst(milder, worse) <= 0 {
 				t.Errorf("number %d, %s, doesn't come before %s", i, worse.Code, milder.Code)
 			}
+		}
+	}
+}
+
+func TestTheFaultThatForbidsStartupLeads(t *testing.T) {
+	cuts := func(escapes bool) *finding.Finding {
+		return in(finding.BatchCRCMismatch, 500, logdir.KindLog, func(f *finding.Finding) {
+			f.Offset, f.LastOffset = 500, 500
+			f.Detail.LostRecords = new(int64(7))
+			f.Internal.EscapesRecovery = escapes
+		})
+	}
+	loss, now, later := lost(0, -1, 0, 4), cuts(false), cuts(true)
+	largeLoss := lost(0, -1, 0, 99)
+	failure := in(finding.TxnIndexVersion, 900, logdir.KindTxnIndex, does(finding.StartupFails))
+	otherFailure := in(finding.TxnIndexVersion, 950, logdir.KindTxnIndex, does(finding.StartupFails))
+	for name, want := range map[string][]*finding.Finding{
+		"a failure, and then the loss before other failures": {failure, loss, otherFailure},
+		"a failure before a truncation":                      {failure, now},
+		"a truncation before a larger loss":                  {now, largeLoss},
+		"a loss before what only a later crash would cost":   {loss, later},
+	} {
+		given := slices.Clone(want)
+		given[0], given[1] = given[1], given[0]
+		if got := slices.Concat(Group(given)...); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }

@@ -1,7 +1,11 @@
 package faults
 
+// This file has the order of harm, which is that of the table of status. Lost records come before a failed startup, because only
+// they can't be undone. But the one fault that gives status its answer "no" comes first of all.
+
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/order"
@@ -11,54 +15,82 @@ import (
 type stake uint8
 
 const (
-	records      stake = iota // they are lost or unreadable, or a broker would delete them
-	startup                   // the partition doesn't load
-	otherFiles                // such as a checkpoint, or something that could not be checked
-	answers                   // a damaged index or snapshot misleads clients, or may do so
-	nothingInUse              // nobody reads the damaged part
+	records    stake = iota // they are lost or unreadable, or a broker would delete them
+	startup                 // the broker, its log dir or the partition doesn't come up
+	otherFiles              // such as a checkpoint, or something that could not be checked
+	answers                 // a damaged index or snapshot misleads clients, or may do so
+	nothing                 // nobody reads the damaged part, or startup replaces the file
 )
 
 func stakeOf(f *finding.Finding) stake {
 	class := f.Code.Class()
 	switch {
-	case f.Internal.MisleadsNobody, f.Detail.BeforeLogStart && RecoveryDeletes(f) == 0:
-		return nothingInUse
+	case f.Internal.MisleadsNobody, f.Detail.BeforeLogStart && recoveryDeletes(f) == 0:
+		return nothing
 	case class.HarmsLog(), class == finding.BadContent, f.Detail.RecordsAtRisk:
 		return records
-	case f.Does(finding.StartupFails):
+	case stopsStartup(f):
 		return startup
+	case class == finding.Derived && slices.Equal(f.Detail.Harms, []finding.Harm{finding.RecoveryAtStartup}):
+		return nothing
 	case class == finding.Derived:
 		return answers
 	}
 	return otherFiles
 }
 
-// IsAboutOtherFile reports whether a finding is about neither records nor a file that is rebuilt from them, but for example
-// about a checkpoint. No field then says how bad its effect is.
-func IsAboutOtherFile(f *finding.Finding) bool {
-	return stakeOf(f) == otherFiles && !f.Code.Unchecked()
+// stopsStartup reports whether a check knows, without simulating all of startup, that it fails because of a finding.
+func stopsStartup(f *finding.Finding) bool {
+	switch f.Code {
+	case finding.FileName, finding.LoadFails, finding.MetaPropertiesConflict, finding.MetaPropertiesMalformed, finding.PartitionDuplicate:
+		return f.Severity == finding.Error
+	}
+	isMismatch := f.Code.Area() == finding.AreaStart && f.Code.StopsInLogDir()
+	return f.Does(finding.StartupFails) || f.Severity == finding.Error && (f.Internal.StopsStartup || isMismatch)
 }
 
-// RecoveryDeletes returns the number of intact records that a broker's recovery would delete because of a finding, as far
+// recoveryDeletes returns the number of intact records that a broker's recovery would delete because of a finding, as far
 // as the check has counted them.
-func RecoveryDeletes(f *finding.Finding) int64 {
+func recoveryDeletes(f *finding.Finding) int64 {
 	if f.Detail.LostRecords == nil {
 		return 0
 	}
 	return *f.Detail.LostRecords
 }
 
-// MostHarmfulFirst orders findings so that a list can be cut from its end. A warning that a broker would delete intact
+// missingIfStarted counts the records that a finding costs at the next startup, and not only after a later crash.
+func missingIfStarted(f *finding.Finding) int64 {
+	if f.Internal.EscapesRecovery {
+		return f.OwnRecords()
+	}
+	return f.Records()
+}
+
+// WorstFirst orders findings so that a list can be cut from its end. A warning that a broker would delete intact
 // records counts as an error.
-func MostHarmfulFirst(a, b *finding.Finding) int {
+func WorstFirst(a, b *finding.Finding) int {
 	isUrgent := func(f *finding.Finding) bool { return f.Severity == finding.Error || f.Detail.RecordsAtRisk }
 	byStake := cmp.Or(
 		order.TrueFirst(a.Severity > finding.Info, b.Severity > finding.Info),
 		order.TrueFirst(isUrgent(a), isUrgent(b)),
 		cmp.Compare(stakeOf(a), stakeOf(b)),
 	)
-	if byStake == 0 && stakeOf(a) == answers {
-		byStake = finding.MostHarmfulFirst(a, b)
+	if byStake == 0 && stakeOf(a) >= answers {
+		byStake = finding.CompareHarms(a, b)
 	}
-	return cmp.Or(byStake, cmp.Compare(b.Severity, a.Severity), cmp.Compare(b.Records(), a.Records()))
+	return cmp.Or(byStake, cmp.Compare(b.Severity, a.Severity), cmp.Compare(missingIfStarted(b), missingIfStarted(a)))
+}
+
+// putHeadlineFirst moves the first fault at which startup fails to the front of a sorted list. Without one, it moves the first at
+// which startup deletes intact records.
+func putHeadlineFirst(list []Fault) {
+	deletesRecords := func(f *finding.Finding) bool { return recoveryDeletes(f) > 0 && !f.Internal.EscapesRecovery }
+	for _, isHeadline := range []func(*finding.Finding) bool{stopsStartup, deletesRecords} {
+		if i := slices.IndexFunc(list, func(f Fault) bool { return !f.IsKnown() && slices.ContainsFunc(f, isHeadline) }); i >= 0 {
+			headline := list[i]
+			copy(list[1:], list[:i])
+			list[0] = headline
+			return
+		}
+	}
 }

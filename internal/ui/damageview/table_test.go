@@ -52,14 +52,6 @@ func TestEachFigureShowsItsBounds(t *testing.T) {
 	}
 }
 
-func TestEveryEffectHasWords(t *testing.T) {
-	for kind := status.NoEffect + 1; kind <= status.FixedAtStartup; kind++ {
-		if effectTexts[kind] == "" {
-			t.Errorf("the effect %d has no words", kind)
-		}
-	}
-}
-
 func TestEveryCodeHasAShortName(t *testing.T) {
 	for _, e := range finding.Explanations() {
 		name := damageName(&status.DamageRow{Code: e.Code})

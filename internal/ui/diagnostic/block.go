@@ -33,6 +33,8 @@ type Layout struct {
 	IsOneFault bool
 
 	byFile map[string][]*finding.Finding // all that Blocks lays out
+	// standsFor counts the harmless faults that share the entry of a finding.
+	standsFor map[*finding.Finding]int
 }
 
 // mostInFull is the number of findings up to which a block describes all of them.
@@ -64,6 +66,9 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	blocks := make([][]string, len(headings))
 	for i, h := range headings {
 		findings := members[h]
+		if records := recordsOf(findings); records != "" && len(findings) == 1 && i == 0 {
+			h.title += " (" + records + ")"
+		}
 		if l.IsOneFault && i > 0 && h.severity > finding.Info {
 			h.title += " [counted with " + string(headings[0].code) + "]"
 		}
@@ -74,7 +79,7 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 
 func newAndWorstFirst(a, b *finding.Finding) int {
 	isNewProblem := func(f *finding.Finding) bool { return f.Severity > finding.Info && !f.Detail.Baseline }
-	return cmp.Or(order.TrueFirst(isNewProblem(a), isNewProblem(b)), faults.MostHarmfulFirst(a, b))
+	return cmp.Or(order.TrueFirst(isNewProblem(a), isNewProblem(b)), faults.WorstFirst(a, b))
 }
 
 // fittedBlock describes all findings if they are few, and otherwise only the first.

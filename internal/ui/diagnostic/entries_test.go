@@ -31,17 +31,41 @@ func TestAnEntryIsShortenedBeforeItIsLeftOut(t *testing.T) {
 	}
 	want := []string{
 		"error   a-0/0.log                                             batch-crc-mismatch",
-		"        a batch's checksum is wrong (offsets 10–14)",
+		"        a batch's checksum is wrong (offsets 10–14, up to 5 records)",
 		"        effect: consumers stop here",
 		"        resume: a consumer can continue at offset 15",
 		"error   b-0/0.log                                 records-missing, log-torn-tail",
-		"        the log ends inside a batch and records are missing (offsets 10–12)",
+		"        the log ends inside a batch and records are missing (offsets 10–12, up",
+		"          to 3 records)",
 		"warning c-0/0.index                                        index-entries-missing",
 		"warning d-0/0.index                                        index-entries-missing",
 		"        an .index has lost entries; effect: slow fetches",
 	}
 	if diff := cmp.Diff(want, Layout{Width: 80}.Entries(faults.Group(findings), len(want))); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestHarmlessFaultsOfOneKindShareAnEntry(t *testing.T) {
+	findings := []*finding.Finding{badBatch("a-0/0.log", 0, 5)}
+	for i := range 30 {
+		f := finding.At(finding.IndexMissing, fmt.Sprintf("p-%d/0.index", i))
+		f.SetEffects(finding.Effect{Harm: finding.RecoveryAtStartup, Text: "startup rebuilds it"})
+		findings = append(findings, &f)
+	}
+	want := []string{
+		"error   a-0/0.log                                             batch-crc-mismatch",
+		"        a batch's checksum is wrong (offsets 10–14, up to 5 records)",
+		"        effect: consumers stop here",
+		"warning p-0/0.index                                                index-missing",
+		"        a segment has no .index; effect: a slower startup",
+		"        the same in 29 more files",
+	}
+	if diff := cmp.Diff(want, Layout{Width: 80}.Entries(faults.Group(findings), 40)); diff != "" {
+		t.Error(diff)
+	}
+	if inPipe := strings.Join(Layout{}.Entries(faults.Group(findings), 0), "\n"); strings.Count(inPipe, "0.index") != 30 {
+		t.Errorf("a pipe doesn't get every file:\n%s", inPipe)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui/page"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
@@ -57,7 +57,7 @@ const (
 // drawn, so there may be no lines.
 func (l Layout) Pictures(partitions []Partition) (lines []string) {
 	partitions = slices.DeleteFunc(slices.Clone(partitions), func(p Partition) bool { return !hasMarks(p.segments()) })
-	slices.SortStableFunc(partitions, func(a, b Partition) int { return triage.WorstFirst(a.worst(), b.worst()) })
+	slices.SortStableFunc(partitions, func(a, b Partition) int { return faults.WorstFirst(a.worst(), b.worst()) })
 	drawn := partitions[:min(len(partitions), mostPictures)]
 	if len(drawn) == 0 {
 		return nil
@@ -75,7 +75,7 @@ func (l Layout) Pictures(partitions []Partition) (lines []string) {
 	return append(lines, l.legend(used)...)
 }
 
-func (p Partition) worst() *finding.Finding { return slices.MinFunc(p.Findings, triage.WorstFirst) }
+func (p Partition) worst() *finding.Finding { return slices.MinFunc(p.Findings, faults.WorstFirst) }
 
 // pictureLabels returns the paths of partitions, without their beginning if they are wider than limit.
 func pictureLabels(partitions []Partition, limit int) (labels []string, width int) {

@@ -1,44 +1,29 @@
 package rebuildindexview
 
 import (
-	"iter"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/crash"
-	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
-// announceCrash says how many logs have lost their ends in a crash, and returns the same plans. That sentence comes
-// before any list, so the plans of a crashed broker are held back until the run has ended.
-func announceCrash(p *ui.Printer, s *store.Store, plans iter.Seq2[*rebuild.Plan, error]) iter.Seq2[*rebuild.Plan, error] {
-	if p.JSON() || !slices.ContainsFunc(s.Dirs(), situation.DirHasCrashed) {
-		return plans
+// countLostEnd remembers the partition of a log whose end a crash has taken.
+func (v *rebuildView) countLostEnd(plan *rebuild.Plan) {
+	if plan.LostEnd && (plan.Lost != nil || !triage.IsUnusedSpace(plan.DamagedBytes)) {
+		v.lostEnds = slices.Compact(append(v.lostEnds, filepath.Dir(plan.Log)))
 	}
-	type result struct {
-		plan *rebuild.Plan
-		err  error
-	}
-	var results []result
-	lostEnds := 0
-	for plan, err := range plans {
-		results = append(results, result{plan, err})
-		if plan != nil && plan.LostEnd && (plan.Lost != nil || !triage.IsUnusedSpace(plan.DamagedBytes)) {
-			lostEnds++
-		}
-	}
-	p.CrashHeading(lostEnds)
-	if p.Format == ui.Table && lostEnds > 0 {
-		p.Note("note: %s", crash.Sentence(lostEnds))
-	}
-	return func(yield func(*rebuild.Plan, error) bool) {
-		for _, r := range results {
-			if !yield(r.plan, r.err) {
-				return
-			}
-		}
+}
+
+// printLostEnds follows the faults, because it calls those ends normal.
+func (v *rebuildView) printLostEnds() {
+	switch {
+	case len(v.lostEnds) == 0:
+	case v.Format == ui.Table:
+		v.Note("note: %s", crash.Sentence(len(v.lostEnds)))
+	default:
+		v.Lines(v.Paragraph("", ui.AboutLostEnds(v.lostEnds))...)
 	}
 }

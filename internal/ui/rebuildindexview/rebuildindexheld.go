@@ -13,12 +13,12 @@ import (
 	"github.com/kafsck/kafsck/rebuild"
 )
 
-// This file orders the text of a run: first the files that were rebuilt, then the notes and failures of single segments,
-// and after the summary the faulty logs. If that would scroll on a terminal, the files get a row each.
+// This file orders the text of a run: first the faulty logs, then the files that need a rebuild, the worst first, then the notes and
+// failures of single segments, and the summary. If that would scroll on a terminal, the files get a row each.
 
 // heldOutput is the part of the text that waits for the end of the run.
 type heldOutput struct {
-	details   []string // the lines about the rebuilt files; a pipe has got them at once
+	details   []partitionDetails
 	files     []neededFile
 	segments  []*rebuild.Plan // those with a problem
 	failures  []error         // the errors that came without a plan
@@ -27,6 +27,13 @@ type heldOutput struct {
 	faultyLogs     []*rebuild.Plan // those of segments whose logs have a fault that new indexes can't fix
 	lostPartitions []finding.Finding
 	rowsForLogs    int // limits their list on a terminal
+}
+
+// partitionDetails are the lines about the needed files of a partition.
+type partitionDetails struct {
+	path  string
+	lines []string
+	worst neededFile
 }
 
 // neededFile is a file that has been rebuilt, or has to be.
@@ -44,6 +51,17 @@ func (f neededFile) row() string {
 		return row
 	}
 	return row + ": " + f.fault.Detail.Harms[0].Label()
+}
+
+func (f neededFile) isHarmless() bool {
+	return !f.isWritten && f.fault != nil && faults.Fault{f.fault}.IsHarmless()
+}
+
+func compareFiles(a, b neededFile) int {
+	if a.fault == nil || b.fault == nil {
+		return order.TrueFirst(a.fault == nil, b.fault == nil)
+	}
+	return faults.WorstFirst(a.fault, b.fault)
 }
 
 func (v *rebuildView) reportFailure(err error) {
@@ -65,19 +83,36 @@ func (v *rebuildView) printOrHold(plan *rebuild.Plan) {
 	if v.hasFaultyLog(plan) {
 		v.held.faultyLogs = append(v.held.faultyLogs, plan)
 	}
-	if v.Terminal() {
-		v.held.details = append(v.held.details, v.Collect(func() { v.printFilesOf(plan) })...)
-	} else {
-		v.printFilesOf(plan)
+	v.holdFilesOf(plan)
+}
+
+func (v *rebuildView) holdFilesOf(plan *rebuild.Plan) {
+	h := &v.held
+	known := len(h.files)
+	lines := v.Collect(func() { v.printFilesOf(plan) })
+	if len(h.files) == known {
+		return
 	}
+	if len(h.details) == 0 || h.details[len(h.details)-1].path != v.partition {
+		h.details = append(h.details, partitionDetails{path: v.partition, worst: h.files[known]})
+	}
+	current := &h.details[len(h.details)-1]
+	current.lines = append(current.lines, lines...)
+	current.worst = slices.MinFunc(append([]neededFile{current.worst}, h.files[known:]...), compareFiles)
 }
 
 // printHeld prints what has waited, and then calls conclude.
 func (v *rebuildView) printHeld(conclude func(*rebuildView)) {
 	h := &v.held
 	h.rowsForLogs = math.MaxInt
+	slices.SortStableFunc(h.faultyLogs, v.compareLogs)
+	slices.SortStableFunc(h.files, compareFiles)
+	slices.SortStableFunc(h.details, func(a, b partitionDetails) int { return compareFiles(a.worst, b.worst) })
 	inFull := func(v *rebuildView) {
-		v.Lines(h.details...)
+		v.printLogsAbove()
+		for _, partition := range h.details {
+			v.Lines(partition.lines...)
+		}
 		v.printRemarks()
 		conclude(v)
 	}
@@ -124,37 +159,46 @@ func (v *rebuildView) printInShort(conclude func(*rebuildView)) {
 	v.settingsPrinted = false
 	room := v.Room() - min(v.rehearse((*rebuildView).printRemarks), mostRowsKeptAbove)
 	v.printRemarks()
-	below := func(v *rebuildView) {
-		if len(v.held.files) > 0 {
-			v.Line("")
+	withFiles := func(rows []string) func(*rebuildView) {
+		return func(v *rebuildView) {
+			v.printLogsAbove()
+			if len(rows) > 0 {
+				v.Lines(append(rows, "")...)
+			}
+			conclude(v)
 		}
-		conclude(v)
 	}
-	v.held.rowsForLogs = room - v.Rows(v.fileRows(0)) - (v.rehearse(below) - v.rehearse((*rebuildView).printEntriesOfLogs))
-	v.Lines(v.fileRows(room - v.rehearse(below))...)
-	below(v)
+	fewest := v.fileRows(0)
+	v.held.rowsForLogs = room - (v.rehearse(withFiles(fewest)) - v.rehearse((*rebuildView).printEntriesOfLogs))
+	spare := room - v.rehearse(withFiles(fewest))
+	withFiles(v.fileRows(v.Rows(fewest) + spare))(v)
 }
 
-// fileRows lists the most harmful files, and counts those for which there is no room.
+// fileRows lists the most harmful files. It counts those for which there is no room, and the harmless ones.
 func (v *rebuildView) fileRows(room int) (lines []string) {
-	const fewestFiles = 2
+	const fewestFiles, fewestMerged = 2, 3
 	files := v.held.files
 	if len(files) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(files, func(a, b neededFile) int {
-		if a.fault == nil || b.fault == nil {
-			return order.TrueFirst(a.fault == nil, b.fault == nil)
-		}
-		return faults.MostHarmfulFirst(a.fault, b.fault)
-	})
 	lines = []string{filesHeading(files)}
-	for i, file := range files {
+	listed := slices.DeleteFunc(slices.Clone(files), neededFile.isHarmless)
+	if len(listed) == 0 { // one file is an example
+		listed = files[:1]
+	}
+	harmless := len(files) - len(listed)
+	if harmless < fewestMerged {
+		listed, harmless = files, 0
+	}
+	for i, file := range listed {
 		rows := text.Wrap("  ", "    ", file.row(), v.Width())
 		if left := len(files) - i; i >= fewestFiles && left > 1 && v.Rows(lines)+v.Rows(rows) >= room {
 			return append(lines, "  and "+text.Count(left, "more file")+"; --format table lists all")
 		}
 		lines = append(lines, rows...)
+	}
+	if harmless > 0 {
+		lines = append(lines, "  and "+text.Number(harmless)+" more that cost at most a slower startup; --format table lists all")
 	}
 	return lines
 }

@@ -7,12 +7,12 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
-// This file prints the logs that new indexes can't fix. They are the worst fault of a run, and what its advice is about,
-// so they stand directly above that advice.
+// This file prints the logs that new indexes can't fix. They are usually the worst fault of a run, and its advice is about them.
 
 // hasFaultyLog leaves out a log that is only too new for the chosen release, because that has other advice.
 func (v *rebuildView) hasFaultyLog(plan *rebuild.Plan) bool {
@@ -20,12 +20,18 @@ func (v *rebuildView) hasFaultyLog(plan *rebuild.Plan) bool {
 	return !isTooNew && len(v.totals.FaultsOfLog(plan)) > 0
 }
 
+// compareLogs puts the plan with the worse faulty log first.
+func (v *rebuildView) compareLogs(a, b *rebuild.Plan) int {
+	worstFirst := func(a, b finding.Finding) int { return faults.WorstFirst(&a, &b) }
+	return worstFirst(slices.MinFunc(v.totals.FaultsOfLog(a), worstFirst), slices.MinFunc(v.totals.FaultsOfLog(b), worstFirst))
+}
+
 func (v *rebuildView) faultsOfLogs() []finding.Finding {
-	faults := slices.Clone(v.held.lostPartitions)
+	found := slices.Clone(v.held.lostPartitions)
 	for _, plan := range v.held.faultyLogs {
-		faults = append(faults, v.totals.FaultsOfLog(plan)...)
+		found = append(found, v.totals.FaultsOfLog(plan)...)
 	}
-	return faults
+	return found
 }
 
 // listsFaultyLogs reports whether the logs get the entries that sanity-check gives them. In a pipe, each gets a line instead.
@@ -42,10 +48,36 @@ func (v *rebuildView) coverageBesideList() store.Coverage {
 	return v.coverage.WithoutReportedOrphans(v.store.IndexesOfMissingLogs(v.faultsOfLogs()))
 }
 
+// logsComeFirst reports whether no index is worse than the faulty logs. Only one at which startup fails is.
+func (v *rebuildView) logsComeFirst() bool {
+	failsStartup := func(f neededFile) bool { return !f.isWritten && f.fault != nil && f.fault.Does(finding.StartupFails) }
+	return !slices.ContainsFunc(v.held.files, failsStartup)
+}
+
+func (v *rebuildView) printLogsAbove() {
+	if !v.logsComeFirst() {
+		return
+	}
+	v.printFaultyLogs()
+	if v.listsFaultyLogs() && v.totals.Segments.All > 0 {
+		v.Stderr("")
+	}
+}
+
+func (v *rebuildView) printLogsBelow() {
+	if v.logsComeFirst() {
+		return
+	}
+	if v.listsFaultyLogs() {
+		v.Stderr("")
+	}
+	v.printFaultyLogs()
+}
+
 func (v *rebuildView) printFaultyLogs() {
 	switch {
 	case v.listsFaultyLogs():
-		v.Stderr("", "New indexes can't fix "+theseLogs(v.faultsOfLogs())+":")
+		v.Stderr("New indexes can't fix " + theseLogs(v.faultsOfLogs()) + ":")
 		v.printEntriesOfLogs()
 	case v.Format == ui.Text:
 		v.Show(v.held.lostPartitions...)
@@ -55,8 +87,8 @@ func (v *rebuildView) printFaultyLogs() {
 	}
 }
 
-func theseLogs(faults []finding.Finding) string {
-	logs := ui.CountFiles(faults)
+func theseLogs(found []finding.Finding) string {
+	logs := ui.CountFiles(found)
 	if logs == 1 {
 		return "this log"
 	}
@@ -100,17 +132,17 @@ func (v *rebuildView) printBesideList(plan *rebuild.Plan) {
 
 // whyLogsComeFirst explains the advice about faulty logs, unless the heading of their list does.
 func (v *rebuildView) whyLogsComeFirst() string {
-	switch faults := v.faultsOfLogs(); {
+	switch found := v.faultsOfLogs(); {
 	case v.listsFaultyLogs():
 		return ""
 	case v.onlySnapshots():
 		return "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
-	case !slices.ContainsFunc(faults, func(f finding.Finding) bool { return !f.Code.IsLack() }):
+	case !slices.ContainsFunc(found, func(f finding.Finding) bool { return !f.Code.IsLack() }):
 		return "a new index can't bring back missing records"
-	case !slices.ContainsFunc(faults, func(f finding.Finding) bool { return !f.Detail.MayHideBatches }):
+	case !slices.ContainsFunc(found, func(f finding.Finding) bool { return !f.Detail.MayHideBatches }):
 		return "records may be missing, which a new index can't change"
-	case slices.ContainsFunc(faults, func(f finding.Finding) bool { return f.File != faults[0].File }):
-		return "new indexes can't fix what is wrong with " + ui.CountLogs(faults, "log")
+	case slices.ContainsFunc(found, func(f finding.Finding) bool { return f.File != found[0].File }):
+		return "new indexes can't fix what is wrong with " + ui.CountLogs(found, "log")
 	}
 	return "the log itself is damaged, and a new index can't fix that"
 }

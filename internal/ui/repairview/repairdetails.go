@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
@@ -43,7 +42,7 @@ func (v planView) details(steps []*planned.Step) {
 	repairFetch(p, v.Plan)
 	repairRemainder(p, v.Plan) // the Refetches: partitions that the broker fetches from their leaders after startup
 	p.Line("")
-	repairRemarks(p, v.Plan, v.result.Question)
+	v.repairRemarks()
 }
 
 // decisions prints the decisions. It skips the ones about fetching files and about expiring records, which
@@ -61,6 +60,13 @@ func (v planView) decisions() {
 		}
 		if d.AwaitsMetadata { // the partition may only look stray because the metadata log is damaged
 			seeminglyStray = append(seeminglyStray, d.Path)
+			continue
+		}
+		if d.Kind == decision.Running && d.Recommended.Instruction == v.result.Next.Instruction {
+			continue // the table has the fault, and the screen ends with this advice
+		}
+		if d == v.result.Advised && len(group) == 1 {
+			advisedDecision(p, d)
 			continue
 		}
 		isInChoice := v.result.MakesDecisions && !d.Warning
@@ -89,7 +95,8 @@ func (v planView) decisions() {
 }
 
 // repairRemarks says what the plan doesn't cover, and what is normal but may be unwanted.
-func repairRemarks(p *ui.Printer, plan *repair.Plan, question *advice.Question) {
+func (v planView) repairRemarks() {
+	p, plan, question := v.p, v.Plan, v.result.Question
 	open := plan.OpenDecisions()
 	isStalled := len(plan.Steps) == 0 && len(open) > 0
 	hasResult := !isStalled && question == nil
@@ -97,7 +104,7 @@ func repairRemarks(p *ui.Printer, plan *repair.Plan, question *advice.Question) 
 	// again: if nothing is left to do, or after a fix by hand. Steps are followed by kafsck status, which warns too.
 	byHand := slices.ContainsFunc(open, func(d *decision.Decision) bool { return d.Kind == decision.Manual })
 	nothingLeft := hasResult && len(plan.Steps) == 0
-	mayBeLastRun := nothingLeft || byHand
+	mayBeLastRun := nothingLeft || byHand && !v.result.IsPrerequisite // that advice says to check again
 	for _, d := range plan.Decisions {
 		if d.Expiring != nil && mayBeLastRun {
 			p.Wrap("note: ", "  ", ui.RetentionNote(plan.Facts().RetentionGuess().Expired, d.Expiring[0], len(d.Expiring)-1))

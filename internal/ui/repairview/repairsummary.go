@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
@@ -30,6 +31,8 @@ func (v planView) headline() []string {
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": " + v.stepsSummary()
 	case len(v.Losses) > 0: // an interrupted repair has given up records
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": no further step"
+	case v.result.AwaitsShutdown:
+		sentence = "a broker is running, so kafsck can't plan a repair yet"
 	case v.result.Question == nil && v.result.Postponed == nil && slices.ContainsFunc(v.OpenDecisions(), needsChoice):
 		sentence = "nothing can be repaired until you make a decision"
 	case v.LeavesDamage() && v.result.Question != nil && v.result.Question.OnlyLeaders && v.Unloadable() == nil:
@@ -108,9 +111,16 @@ func (v planView) changes() func(*status.DamageRow) []string {
 		if len(v.Facts().Dirs) > 1 && c.first.Of != nil {
 			label = "change in " + filepath.Dir(c.first.Path) + ": "
 		}
+		if v.leavesRecordsMissing(placeOfStep(c.first)) { // so no change restores them
+			label = "for another fault, " + label
+		}
 		changesAt[placeOfStep(c.first)] = append(changesAt[placeOfStep(c.first)], label+c.text)
 	}
 	return func(row *status.DamageRow) []string { return changesAt[row.Place()] }
+}
+
+func (v planView) leavesRecordsMissing(partition string) bool {
+	return slices.ContainsFunc(v.result.Missing, func(l survey.Loss) bool { return l.Partition == partition })
 }
 
 // remarks returns the lines below the table: how to avoid a loss, and the risks for applications.
@@ -129,7 +139,7 @@ func (v planView) remarks() (lines []string) {
 		add("note", "if a backup has the lost records, add --from DIR")
 	}
 	hasWork := len(v.Steps) > 0 || v.result.EndsTransactions
-	if missing := len(v.result.Missing); missing > 0 && hasWork && !v.result.MakesDecisions && v.result.Question == nil {
+	if missing := len(v.result.Missing); missing > 0 && hasWork && !v.result.MakesDecisions && !v.result.IsPrerequisite && v.result.Question == nil {
 		add("note", "the repair leaves the missing records of "+text.Count(missing, "partition")+" for you to decide in a later run")
 	}
 	add("risk", statusview.LostCommitsText(v.result.Damage, v.stage == applied), statusview.LostStatesText(lost))

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/diagnostic"
 	"github.com/kafsck/kafsck/internal/ui/page"
@@ -36,7 +37,7 @@ const (
 // finding holds a finding of the current unit. At the limit, it drops the milder half.
 func (r *sanityHTML) finding(f *finding.Finding) {
 	if len(r.findings) == maxUnitFindings {
-		slices.SortStableFunc(r.findings, triage.WorstFirst)
+		slices.SortStableFunc(r.findings, faults.WorstFirst)
 		r.findings = r.findings[:maxUnitFindings/2]
 		r.more += maxUnitFindings / 2
 	}
@@ -67,7 +68,7 @@ func (r *sanityHTML) unit(u *sanity.Unit) {
 	}
 	p.Do, p.Command = r.advice(r.findings, store.Coverage{})
 	r.incident.Add(p)
-	slices.SortStableFunc(r.findings, triage.WorstFirst)
+	slices.SortStableFunc(r.findings, faults.WorstFirst)
 	for _, f := range r.findings[:min(maxWorst, len(r.findings))] {
 		if f.Severity > finding.Info {
 			r.worst = append(r.worst, f)
