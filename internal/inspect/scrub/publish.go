@@ -55,7 +55,7 @@ func (s *scrub) metrics() []byte {
 		total += l.Size
 		unverified := l.Size - l.verifiedBytes()
 		verified["never"] += unverified
-		if l.isNew && !l.outdated {
+		if l.isNew && !s.wasShortLived(l) {
 			behind += unverified
 		}
 		if s.now.Sub(time.UnixMilli(s.waitsSince(l))) > s.options.Every {

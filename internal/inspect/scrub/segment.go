@@ -45,6 +45,7 @@ func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 	}
 	if logdir.IsDeletedByBroker(err) || errors.Is(err, checks.ErrOutdated) {
 		l.outdated = true
+		s.outdatedBytes += s.bytesToRead(l)
 		return nil // what has taken its place is due in the next run
 	}
 	if err != nil { // the disk may be failing; findings reads the file again and reports the details

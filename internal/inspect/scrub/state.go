@@ -99,9 +99,9 @@ type waiting struct {
 	Active   bool  `json:"Active,omitempty"`
 	// Unverified is the number of its bytes that don't count as verified.
 	Unverified int64 `json:"Unverified"`
-	// New and Outdated are the fields isNew and outdated of the log.
-	New      bool `json:"New,omitempty"`
-	Outdated bool `json:"Outdated,omitempty"`
+	// New and ShortLived are the results of isNew and wasShortLived for the log.
+	New        bool `json:"New,omitempty"`
+	ShortLived bool `json:"ShortLived,omitempty"`
 }
 
 // runs is what scrub.state holds about all runs. Times are in milliseconds, and 0 means never. A pass ends when all
@@ -111,10 +111,13 @@ type runs struct {
 	Gap    int64 `json:"Gap,omitempty"` // the time between the last two runs
 	Began  int64 `json:"Began"`         // when the current pass began
 	Passed int64 `json:"Passed"`        // when the last complete pass ended
+	// Interval is the time that the last run was responsible for. After a pause, that is less than Gap.
+	Interval int64 `json:"Interval,omitempty"`
 	// Missed means that data was deleted unverified during the current pass, and DeletedUnverified counts such bytes of all passes.
 	Missed            bool  `json:"Missed,omitempty"`
 	DeletedUnverified int64 `json:"DeletedUnverified,omitempty"`
-	// Listed has the log dirs of the last listing. Each of their logs was either verified or waiting then.
+	// Listed has the log dirs of the last run, if it or an earlier run has listed them completely. A log in them that is
+	// neither verified nor waiting has been written since.
 	Listed []string `json:"Listed,omitempty"`
 }
 

@@ -17,27 +17,33 @@ const (
 
 // interval returns the time that a run at now is responsible for, which is normally the time since the last run. To avoid a
 // burst, the first run and the first after a pause only stand for one usual interval. Two long gaps of about the same
-// length, as with weekly runs, are a schedule and no pause.
+// length, as with weekly runs, are a schedule and no pause, whereas gaps of 30 and 10 days are two pauses.
 func (r *runs) interval(now time.Time) (_ time.Duration, afterPause bool) {
 	if r.Last == 0 {
 		return day, false
 	}
 	gap, gapBefore := now.Sub(time.UnixMilli(r.Last)), time.Duration(r.Gap)*time.Millisecond
-	if gap > max(longestGap, gapBefore+gapBefore/2) {
-		return max(day, gapBefore), true
+	usual := max(day, time.Duration(r.Interval)*time.Millisecond)
+	if gap <= max(longestGap, usual+usual/2) || areAlike(gap, gapBefore) {
+		return gap, false
 	}
-	return gap, false
+	return usual, true
 }
+
+// areAlike reports whether neither duration exceeds the other by more than half.
+func areAlike(a, b time.Duration) bool { return 2*max(a, b) <= 3*min(a, b) }
 
 // countsAsNew reports whether a waiting log is new. It goes by the last listing if it can, because compaction and copying
 // write files with old modification times.
 func (s *scrub) countsAsNew(l *log) bool {
-	if s.afterPause || !slices.Contains(s.state.runs.Listed, logDirOf(l.key)) {
+	before := s.state.waiting[l.key]
+	isCoveredByListing := before != nil || slices.Contains(s.state.runs.Listed, logDirOf(l.key))
+	if s.afterPause || !isCoveredByListing {
 		// An active segment can hold a week of data, however recently it was modified.
 		hasOnlyRecentWork := !l.isActive() || l.grown && !s.afterPause
 		return s.state.runs.Last > 0 && hasOnlyRecentWork && l.ModTime.After(s.now.Add(-s.interval))
 	}
-	switch before := s.state.waiting[l.key]; {
+	switch {
 	case before == nil || before.New:
 		return true
 	case before.Active: // it must be read from its start, so an append doesn't take it out of the backlog
@@ -84,9 +90,21 @@ func (s *scrub) countDeleted(w *waiting) {
 	runs := s.state.runs
 	s.summary.BytesDeletedUnverified += w.Unverified
 	runs.DeletedUnverified += w.Unverified
-	// A topic that is only kept for minutes loses some segments during every run, and must not prevent all passes.
-	wasShortLived := w.New && w.Outdated
-	runs.Missed = runs.Missed || w.Unverified > 0 && !wasShortLived
+	runs.Missed = runs.Missed || w.Unverified > 0 && !w.ShortLived
+}
+
+// wasShortLived reports whether a new log was gone before its turn, although the run is fast enough for the broker. A topic
+// that is only kept for minutes loses some segments during every run, which must neither prevent all passes nor raise an alert.
+func (s *scrub) wasShortLived(l *log) bool { return l.isNew && l.outdated && !s.isTooSlow() }
+
+// isTooSlow reports whether this run would have outlasted its interval if the outdated logs had stayed. For example, a run
+// that reads half as fast as the broker writes ends after 16 hours if the retention is one day, because the rest has expired by then.
+func (s *scrub) isTooSlow() bool {
+	if s.summary.Bytes == 0 {
+		return false
+	}
+	needed := float64(s.sinceStart.Elapsed()) * float64(s.summary.Bytes+s.outdatedBytes) / float64(s.summary.Bytes)
+	return needed > float64(max(s.interval, time.Hour)) // a run that follows another at once has no schedule to keep
 }
 
 // saveListing saves the state, with the logs that are waiting now.
@@ -98,10 +116,13 @@ func (s *scrub) saveListing() error {
 		}
 		s.state.waiting[l.key] = &waiting{
 			Path: l.key, Size: l.Size, Modified: l.ModTime.UnixNano(), Active: l.isActive(),
-			Unverified: l.Size - l.verifiedBytes(), New: l.isNew, Outdated: l.outdated,
+			Unverified: l.Size - l.verifiedBytes(), New: l.isNew, ShortLived: s.wasShortLived(l),
 		}
 	}
-	s.state.runs.Listed = s.listed
+	// Until a log dir has been listed completely, a log that the last listing lacks may be old, and have been unreadable.
+	s.state.runs.Listed = slices.DeleteFunc(slices.Clone(s.listed), func(dir string) bool {
+		return !slices.Contains(s.listedCompletely, dir) && !slices.Contains(s.state.runs.Listed, dir)
+	})
 	return s.state.save()
 }
 

@@ -55,17 +55,21 @@ func (b *broker) runs(state string) *runs {
 func TestInterval(t *testing.T) {
 	now := time.UnixMilli(1e12)
 	for _, c := range []struct {
-		name                 string
-		gapBefore, gap, want time.Duration
+		name                                 string
+		intervalBefore, gapBefore, gap, want time.Duration
 	}{
-		{"daily", day, 30 * time.Hour, 30 * time.Hour},
-		{"a weekend", day, 3 * day, 3 * day},
-		{"a pause", day, week, day},
-		{"a pause after hourly runs", time.Hour, week, day},
-		{"weekly", week, week + time.Hour, week + time.Hour},
-		{"a pause after weekly runs", week, 3 * week, week},
+		{"daily", day, day, 30 * time.Hour, 30 * time.Hour},
+		{"a weekend", day, day, 3 * day, 3 * day},
+		{"a pause", day, day, week, day},
+		{"a pause after hourly runs", time.Hour, time.Hour, week, day},
+		{"a shorter pause after a pause", day, month, 10 * day, day},
+		{"a longer pause after a pause", day, month, 3 * month, day},
+		{"the third weekly run", day, week, week + time.Hour, week + time.Hour},
+		{"an extra run between weekly ones", week, week, 4 * day, 4 * day},
+		{"a pause after weekly runs", week, week, 3 * week, week},
+		{"weekly again after that pause", week, 3 * week, week, week},
 	} {
-		r := runs{Last: now.Add(-c.gap).UnixMilli(), Gap: c.gapBefore.Milliseconds()}
+		r := runs{Last: now.Add(-c.gap).UnixMilli(), Gap: c.gapBefore.Milliseconds(), Interval: c.intervalBefore.Milliseconds()}
 		if got, afterPause := r.interval(now); got != c.want || afterPause != (c.want < c.gap) {
 			t.Errorf("%s: %v, %v", c.name, got, afterPause)
 		}
@@ -86,6 +90,24 @@ func TestNoBurst(t *testing.T) {
 		"a pause": func(b *broker, state string) {
 			run(b.t, b.dir, state, o)
 			b.live(14)
+		},
+		"two pauses": func(b *broker, state string) {
+			for _, days := range []int{10, 5} {
+				run(b.t, b.dir, state, o)
+				b.live(days)
+			}
+		},
+		"a first run that could not list the logs": func(b *broker, state string) {
+			b.live(13)
+			from, partition, away := storetest.Open(b.t, b.dir), filepath.Join(b.dir, "t-0"), filepath.Join(b.t.TempDir(), "t-0")
+			b.must(os.Rename(partition, away))
+			failing := quiet(b.t, Options{State: state, Every: week})
+			failing.ReportIfError = func(error) {}
+			if s, err := Run(b.t.Context(), from, failing); err != nil || s.BytesTotal > 0 {
+				b.t.Fatalf("%+v, %v", s, err)
+			}
+			b.must(os.Rename(away, partition))
+			b.live(1)
 		},
 		"an upgrade": func(b *broker, dir string) {
 			b.live(13)
@@ -275,6 +297,34 @@ func TestNewLogThatIsDeletedDuringTheRun(t *testing.T) {
 	time.Sleep(2 * time.Millisecond) // the state has times in milliseconds
 	if s, _ := run(t, b.dir, state, Options{Every: time.Nanosecond}); s.BytesDeletedUnverified == 0 || b.runs(state).Passed == before {
 		t.Errorf("the next run: %+v, %+v", s, b.runs(state))
+	}
+}
+
+// With a retention of one day, a slow run ends in less than a day, because the rest of its data has expired by then.
+func TestRunThatRetentionOvertakes(t *testing.T) {
+	for perSegment, isTooSlow := range map[time.Duration]bool{time.Hour: false, 10 * time.Hour: true} {
+		synctest.Test(t, func(t *testing.T) {
+			b, state := newBroker(t, 1), t.TempDir()
+			locktest.Hold(t, b.dir)
+			run(t, b.dir, state, Options{Every: month})
+			b.live(1)
+			passed := b.runs(state).Passed
+			o := quiet(t, Options{State: state, Every: month})
+			o.Verified = func(*Verified) error {
+				time.Sleep(perSegment)
+				for len(b.bases) > 2 {
+					b.deleteOldest()
+				}
+				return nil
+			}
+			if s, err := Run(t.Context(), storetest.Open(t, b.dir), o); err != nil || (s.BytesBehind > 0) != isTooSlow {
+				t.Errorf("%v per segment: %+v, %v", perSegment, s, err)
+			}
+			run(t, b.dir, state, Options{Every: time.Nanosecond})
+			if hasPassed := b.runs(state).Passed > passed; hasPassed == isTooSlow {
+				t.Errorf("%v per segment: %+v", perSegment, b.runs(state))
+			}
+		})
 	}
 }
 
