@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -188,5 +189,26 @@ func checkGenerated(t *testing.T, s *scenes.Scene, problems int) {
 	// Each partition takes a row of a table, and a part of a row in each command.
 	if most := 2*screenRows + 2*problems; len(plan.rows) > most {
 		t.Errorf("the plan has more than %d rows:\n%s", most, plan.all())
+	}
+}
+
+// A command only hides the records of several partitions if the same screen lists them.
+func TestStatusListsTheRecordsOfLostLogStartsIfTheyFit(t *testing.T) {
+	for partitions, listed := range map[int]int{1: 1, 2: 2, 50: 0} {
+		t.Run(text.Count(partitions, "partition"), func(t *testing.T) {
+			s := singleBrokerWith(t, partitions)
+			t.Chdir(s.Root)
+			s.Must(os.WriteFile("data/log-start-offset-checkpoint", nil, 0o644))
+			for i := range partitions {
+				s.Must(os.WriteFile(fmt.Sprintf("data/orders-%d/leader-epoch-checkpoint", i), []byte("0\n1\n0 2\n"), 0o644))
+			}
+			screen := runOnScreen(s.Context(), "status", []string{"data"})
+			checkFitsScreen(t, screen.command, screen.all(), screenRows)
+			for _, part := range []string{"before offset 2 (until", "--accept-log-start orders-"} {
+				if got := strings.Count(screen.all(), part); got != listed {
+					t.Errorf("%q appears %d times, want %d:\n%s", part, got, listed, screen.all())
+				}
+			}
+		})
 	}
 }

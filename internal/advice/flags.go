@@ -8,13 +8,14 @@ import (
 // WithFlags returns a copy of c with those of the flags that it doesn't have with the same value.
 // The operator may have typed a flag already, because earlier advice had it.
 func (c Command) WithFlags(flags Command) Command {
+	all := c.splitAtFlags()
 	for _, flag := range flags.splitAtFlags() {
 		isSame := func(other Command) bool { return slices.EqualFunc(flag, other, sameArgument) }
-		if !slices.ContainsFunc(c.splitAtFlags(), isSame) {
-			c = c.With(flag...)
+		if !slices.ContainsFunc(all, isSame) {
+			all = append(all, flag)
 		}
 	}
-	return c
+	return slices.Concat(all...)
 }
 
 // WithDefaults returns a copy of c with those of the flags that it doesn't have with any value.

@@ -27,6 +27,9 @@ type Advice struct {
 	// Question replaces the Step, unless it is nil. LastResorts are for when its answer doesn't help.
 	Question    *advice.Question
 	LastResorts []decision.Group
+	// LogStarts are the records that a choice in Step hides. WithoutList replaces Step on a screen that has no room for them.
+	LogStarts   []decision.SuggestedStart
+	WithoutList advice.Step
 
 	// Reason is what makes the advice necessary. It is "" if the reason not to start or the table already says so.
 	Reason string
@@ -60,6 +63,11 @@ func (s *Report) Advice(commands Commands) Advice {
 	}
 	if a.isPlainRepair() {
 		a.LeavesMissing = missing
+	}
+	if d := s.lostLogStarts; d != nil && a.Question == nil {
+		a.LogStarts, a.WithoutList = d.LogStarts, a.Step
+		isReplaced := func(step advice.Step) bool { return step.StopBrokerFirst || len(step.Commands) > 0 }
+		a.Step.More = slices.Concat(d.Choices, slices.DeleteFunc(slices.Clone(a.Step.More), isReplaced))
 	}
 	affectsApplications := len(s.LockedOut) > 0 || s.Incomplete != nil
 	if s.Start == facts.Yes && a.Step.IsZero() && affectsApplications {

@@ -109,7 +109,7 @@ func ForPartitions(flag string, partitions []string) (flags advice.Command) {
 // ForEach repeats a flag for each partition.
 func ForEach(flag string, partitions []string) (flags advice.Command) {
 	for _, name := range partitions {
-		flags = flags.Flag(flag, name)
+		flags = append(flags, advice.Run().Flag(flag, name)...)
 	}
 	return flags
 }

@@ -25,7 +25,7 @@ func (v statusView) addAdvice(l *layout) {
 	}
 	l.costs = required(append(costs, CostLines(v.p, v.next)...))
 	if v.next.Question == nil {
-		l.explanation = required(nil)
+		l.explanation = required(LogStartLines(v.p, "", v.next.LogStarts))
 		l.choices = v.p.LayOutStep(v.next.Step)
 		l.hint = v.hintAboutAborts(v.next.Step)
 		return
@@ -45,6 +45,18 @@ func (v statusView) addAdvice(l *layout) {
 	if v.All {
 		l.choices.After = append(l.choices.After, LastResortLines(v.p, v.next.LastResorts)...)
 	}
+}
+
+// LogStartLines names the records that an answer about lost log starts may hide.
+func LogStartLines(p *ui.Printer, indent string, starts []decision.SuggestedStart) []string {
+	return p.Collect(func() {
+		if len(starts) > 0 {
+			p.Line(indent + "The leader epochs suggest that these records were deleted:")
+		}
+		for _, s := range starts {
+			p.Wrap(indent+"  ", indent+"    ", s.String())
+		}
+	})
 }
 
 // LastResortLines lays out the choices that remain if asking the running cluster doesn't resolve some decisions.

@@ -66,6 +66,7 @@ func (v statusView) problemTexts() func(*status.DamageRow) []string {
 		switch toDo := cmp.Or(x.ToDo, x.Why); {
 		case x.Action == advice.ToStart:
 			detail += ": nothing to do, because " + toDo
+		case x.Code == finding.LogStartLost && x.Action == advice.ToRestore && v.next.LogStarts != nil: // the list below has it
 		case toDo != "" && (v.All || toDo != v.next.Step.Instruction):
 			detail += ": " + toDo
 		}
