@@ -35,7 +35,7 @@ type share struct {
 }
 
 func newShare(t *testing.T) *share {
-	s := &share{runningExample: runningExample{t: t, logDir: killedExample(t)}}
+	s := &share{t: t, logDir: killedExample(t)}
 	top, err := filepath.EvalSymlinks(filepath.Dir(s.logDir))
 	must(t, err)
 	s.mount = mounttable.Mount{Point: top, Kind: "cifs", Options: "rw,vers=3.1.1,nobrl,actimeo=30"}

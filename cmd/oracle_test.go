@@ -61,7 +61,7 @@ func TestDumpOfGeneratedIsKafkas(t *testing.T) {
 				}
 				out := t.TempDir()
 				rebuilt := k.Recover(g.Dir, s.Base, oracle.RecoverOpts{
-					LogOpts: oracle.LogOpts{IndexInterval: oracle.Bytes(200), OutDir: filepath.Join(out, "r")},
+					IndexInterval: new(200), OutDir: filepath.Join(out, "r"),
 				})
 				if rebuilt.Failure != nil {
 					continue

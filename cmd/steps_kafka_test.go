@@ -194,7 +194,7 @@ func same(t *testing.T, what string, want, got any) {
 	}
 }
 
-var small = oracle.LogOpts{IndexInterval: oracle.Bytes(4096), MaxIndexSize: 10 << 20, NowMs: 1}
+var small = oracle.LogOpts{IndexInterval: new(4096), MaxIndexSize: 10 << 20, NowMs: 1}
 
 // A segment that a recovery has cut off is moved away. The broker loads the rest, and salvage reads the moved file.
 func truncatedTrial(t *testing.T, k *oracle.Client, logDir string) {

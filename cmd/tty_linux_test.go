@@ -94,7 +94,7 @@ func TestColumnsFitTheTerminal(t *testing.T) {
 			}
 		}
 		// A block writes the name of a column in words.
-		for _, word := range strings.Fields(strings.ReplaceAll(wide, "scanBytesP99", "scan bytes p99")) {
+		for word := range strings.FieldsSeq(strings.ReplaceAll(wide, "scanBytesP99", "scan bytes p99")) {
 			if strings.ContainsAny(word, "0123456789") && !strings.Contains(narrow, word) {
 				t.Errorf("%q: %q is lost on the narrow terminal", args, word)
 			}

@@ -20,7 +20,7 @@ func TestDocTables(t *testing.T) {
 	sums := map[string]int{}
 	said := map[string]int{}
 	suffix := ""
-	for _, line := range strings.Split(string(src), "\n") {
+	for line := range strings.SplitSeq(string(src), "\n") {
 		if m := head.FindStringSubmatch(line); m != nil {
 			suffix = m[1]
 			said[suffix], _ = strconv.Atoi(m[2])

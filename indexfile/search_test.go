@@ -43,10 +43,7 @@ func model(keys []int64, warm int, target int64, upper bool) (int, []int32, bool
 		}
 		return slot, append([]int32{int32(middle)}, more...)
 	}
-	hot := last - warm
-	if hot < 0 {
-		hot = 0
-	}
+	hot := max(last-warm, 0)
 	if keys[hot] < target {
 		slot, seen := halve(hot, last)
 		return slot, append([]int32{int32(hot)}, seen...), true

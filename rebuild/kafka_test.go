@@ -81,7 +81,7 @@ func TestKafkaBelievesRebuiltSnapshots(t *testing.T) {
 	o := defaults()
 	o.Snapshots, o.InPlace = true, true
 	load := func(dir string, clean bool) *oracle.Loaded {
-		r := k.Load(dir, oracle.LoadOpts{LogOpts: oracle.LogOpts{MaxIndexSize: 1 << 16, NowMs: 1}, Clean: clean}) // no producer expires
+		r := k.Load(dir, oracle.LoadOpts{MaxIndexSize: 1 << 16, NowMs: 1, Clean: clean}) // no producer expires
 		if !r.Loaded {
 			t.Fatal(r.Failure)
 		}

@@ -60,7 +60,7 @@ func judge(t testing.TB, data []byte, log io.ReaderAt, size, base int64, kind in
 		return inMemory{log}, size, nil
 	}
 	p := &logdir.Partition{Path: filepath.Dir(index.Path)}
-	opened := store.Of(t.Context(), []*logdir.Target{{Path: p.Path, Partition: p}}, store.Options{FSOptions: logdir.FSOptions{Open: open}})
+	opened := store.Of(t.Context(), []*logdir.Target{{Path: p.Path, Partition: p}}, store.Options{Open: open})
 	x, err := sanity.In(opened).CheckSegment(t.Context(), opened.Targets()[0].Partition, &segment, 1)
 	if err != nil {
 		t.Fatal(err)

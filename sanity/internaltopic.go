@@ -143,7 +143,7 @@ func (p *partitionCheck) readForLoad(v *logdir.View) {
 	var file string
 	var ofFile *combiner
 	isQuick := p.checker.survey.Quick
-	reader := topiclog.Reader{Topic: p.load.topic, Last: topiclog.All, Visitor: topiclog.Visitor{
+	reader := topiclog.Reader{Topic: p.load.topic, Last: topiclog.All,
 		File: func(e logdir.Entry) { file, ofFile = e.Path, newCombiner(p.report) },
 		Finding: func(f finding.Finding) {
 			// A full check has already reported the damage of the log, but a quick one may see it here first.
@@ -162,7 +162,7 @@ func (p *partitionCheck) readForLoad(v *logdir.View) {
 			}
 			p.load.replay(file, r)
 		},
-	}}
+	}
 	if isQuick && topiclog.ExceedsQuickLimit(v.Logs()) {
 		reader.Record = nil // verify only the checksums
 	}

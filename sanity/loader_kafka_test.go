@@ -40,7 +40,7 @@ func TestNothingIsSoundThatKafkaRefusesOrCuts(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		want := kafka.Load(dir, oracle.LoadOpts{LogOpts: oracle.LogOpts{IndexInterval: oracle.Bytes(4096), MaxIndexSize: 1 << 20, NowMs: 1}, Clean: clean})
+		want := kafka.Load(dir, oracle.LoadOpts{IndexInterval: new(4096), MaxIndexSize: 1 << 20, NowMs: 1, Clean: clean})
 		loses := want.Loaded && slices.ContainsFunc(want.ChangesByLoad.Removed, func(name string) bool { return strings.HasSuffix(name, ".log") && len(files[name]) > 0 })
 		for _, s := range want.Segments {
 			loses = loses || s.Size < int64(len(files[fmt.Sprintf("%020d.log", s.Base)]))

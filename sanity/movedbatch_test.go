@@ -29,7 +29,7 @@ func txnEntryOf(producer, first, marker int64) finding.Finding {
 
 // The batch 22-24 at position 100 is between the batches 10-14 and 30-34.
 func TestWhichEntriesWouldFitAMovedBatch(t *testing.T) {
-	batch := logcheck.Movable{Span: offsets.Span{First: 22, Last: 24}, Room: offsets.Span{First: 15, Last: 29}, Position: 100, MaxTimestamp: 5000, ProducerID: 7}
+	batch := logcheck.Movable{First: 22, Last: 24, Room: offsets.Span{First: 15, Last: 29}, Position: 100, MaxTimestamp: 5000, ProducerID: 7}
 	for _, c := range []struct {
 		name  string
 		entry finding.Finding

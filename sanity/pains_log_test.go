@@ -30,8 +30,8 @@ func logPains() []pain {
 	gaps.LastOffsetDelta = 7
 	future := gBatch(3, 2, 4_102_444_800_000)
 	none := batchtest.EmptyBatch(5, 3, zoo.At).WithProducer(7, 0, -1).WithAttributes(batchtest.AttrControl | batchtest.AttrTransactional)
-	five := pain{Exhibit: zoo.Exhibit{Name: "first batch is not at 0", Tree: zoo.Built(&batchtest.Partition{Topic: "small", IndexInterval: -1,
-		Segments: []*batchtest.Segment{batchtest.NewSegment(5, gBatch(5, 4, zoo.At))}}, nil)}}
+	five := pain{Name: "first batch is not at 0", Tree: zoo.Built(&batchtest.Partition{Topic: "small", IndexInterval: -1,
+		Segments: []*batchtest.Segment{batchtest.NewSegment(5, gBatch(5, 4, zoo.At))}}, nil)}
 	return []pain{
 		sick("KAFKA-3919 a batch again", g(3), behind(gBatch(3, 2, zoo.At+1000)), "offset-not-increasing error "+logFile+" 354 -1"),
 		sick("KAFKA-7866 the offsets again with other values", g(3), behind(other), "offset-not-increasing error "+logFile+" 354 -1"),
@@ -46,7 +46,7 @@ func logPains() []pain {
 		sick("KAFKA-8722 checksum of a v1 message", v1, put(logFile, 2*v1Size-1, 'x'), "batch-crc-mismatch error "+logFile+" 38 -1"),
 		sick("KAFKA-8722 checksum of a message in a wrapper", []batchtest.Entry{wrapped}, nil, "batch-crc-mismatch error "+logFile+" 0 -1"),
 		sick("KAFKA-5211 a bit of a value", g(3), put(logFile, 118+90, 1), "batch-crc-mismatch error "+logFile+" 118 -1"),
-		{Exhibit: zoo.Exhibit{Name: "KAFKA-10101 a sound segment behind a bad batch", Tree: zoo.Built(split, put(logFile, 118+90, 1))},
+		{Name: "KAFKA-10101 a sound segment behind a bad batch", Tree: zoo.Built(split, put(logFile, 118+90, 1)),
 			loud: []string{"batch-crc-mismatch error " + logFile + " 118 -1"}},
 		sick("KAFKA-7401 a swap file", g(4), replaced(logFile+".swap", data)).with("file-leftover info " + logFile + ".swap -1 -1"),
 		sick("a record of the year 2100", []batchtest.Entry{g(1)[0], future, g(3)[2]}, nil),
@@ -108,7 +108,7 @@ func statePains() []pain {
 	meta := func(name string, base int64, change func(zoo.Tree), loud ...string) pain {
 		p := &batchtest.Partition{Topic: "__cluster_metadata", IndexInterval: -1, Segments: []*batchtest.Segment{
 			batchtest.NewSegment(base, batchtest.ControlBatch(base, zoo.At, batchtest.ControlRecord(batchtest.ControlLeaderChange, batchtest.LeaderChange(1, []int32{1}, []int32{1}))))}}
-		return pain{Exhibit: zoo.Exhibit{Name: name, Targets: []string{p.Dir()}, Tree: zoo.Built(p, change)}, loud: loud}
+		return pain{Name: name, Targets: []string{p.Dir()}, Tree: zoo.Built(p, change), loud: loud}
 	}
 	checkpoint := func(n int) func(zoo.Tree) {
 		return func(t zoo.Tree) {
@@ -121,11 +121,11 @@ func statePains() []pain {
 	}
 	part := func(t zoo.Tree) { t["__cluster_metadata-0/00000000000000000020-0000000000.checkpoint.part"] = nil }
 	below := batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 7, LastSequence: 1, LastOffset: 2, OffsetDelta: 1, Timestamp: zoo.At, CoordinatorEpoch: -1, CurrentTxnFirstOffset: 1})
-	start := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-14055 a transaction that the snapshot alone knows", Tree: zoo.Built(&batchtest.Partition{Topic: "small", IndexInterval: -1,
+	start := pain{Name: "KAFKA-14055 a transaction that the snapshot alone knows", Tree: zoo.Built(&batchtest.Partition{Topic: "small", IndexInterval: -1,
 		Segments: []*batchtest.Segment{batchtest.NewSegment(5, gBatch(5, 4, zoo.At))}}, func(t zoo.Tree) {
 		t[zoo.Dir0+"00000000000000000005.snapshot"] = below
 		t[zoo.Dir0+"00000000000000000009.snapshot"] = below
-	})}}
+	})}
 	return []pain{
 		sick("KAFKA-12671 a transaction without a marker", open, nil).with("transaction-open info " + logFile + " 118 -1"),
 		start,
@@ -134,7 +134,7 @@ func statePains() []pain {
 		sick("KAFKA-5747 an empty snapshot", append(open, gBatch(9, 1, zoo.At)), cut, "snapshot-size error "+snapshot+" 0 -1"),
 		sick("KAFKA-5747 a snapshot with a byte flipped", append(open, gBatch(9, 1, zoo.At)), put(snapshot, 14, 0x55), "snapshot-crc-mismatch error "+snapshot+" 2 -1"),
 		sick("KAFKA-5747 a snapshot of another version", append(open, gBatch(9, 1, zoo.At)), put(snapshot, 0, 0, 9), "snapshot-version error "+snapshot+" 0 -1"),
-		{Exhibit: zoo.Exhibit{Name: "KAFKA-16209 no snapshot at a segment", Tree: zoo.Built(zoo.Two(g(2), []batchtest.Entry{gBatch(5, 4, zoo.At+2000)}, 5), func(t zoo.Tree) { zoo.Without(t, "00000000000000000005.snapshot") })}},
+		{Name: "KAFKA-16209 no snapshot at a segment", Tree: zoo.Built(zoo.Two(g(2), []batchtest.Entry{gBatch(5, 4, zoo.At+2000)}, 5), func(t zoo.Tree) { zoo.Without(t, "00000000000000000005.snapshot") })},
 		sick("KAFKA-16541 fewer epochs than counted", g(4), epochs("0\n3\n0 0\n1 5\n"), "checkpoint-malformed error leader-epoch-checkpoint 12 -1"),
 		sick("KAFKA-16541 epochs that fall", g(4), epochs("0\n2\n1 9\n0 5\n"), "checkpoint-epoch-order error leader-epoch-checkpoint 8 -1"),
 		// Brokers read an empty checkpoint as one without entries.

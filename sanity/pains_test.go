@@ -59,7 +59,7 @@ func gBatch(base, count, timestamp int64) batchtest.Batch {
 
 // sick returns a case with one partition whose only segment has these entries.
 func sick(name string, entries []batchtest.Entry, change func(zoo.Tree), loud ...string) pain {
-	return pain{Exhibit: zoo.Exhibit{Name: name, Tree: zoo.Built(zoo.Of(entries...), change)}, loud: loud}
+	return pain{Name: name, Tree: zoo.Built(zoo.Of(entries...), change), loud: loud}
 }
 
 func (p pain) with(info ...string) pain {
@@ -161,23 +161,23 @@ func indexPains() []pain {
 	firstLatest := gBatch(0, 3, zoo.At)
 	firstLatest.Records[0].TimestampDelta, firstLatest.MaxTimestamp = 9, zoo.At+9
 
-	rolled := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-10207 time index rolled with its padding", Tree: zoo.Built(zoo.Two(g(2), []batchtest.Entry{gBatch(5, 4, zoo.At+2000)}, 5), padded(timeFile, 10*12))},
+	rolled := pain{Name: "KAFKA-10207 time index rolled with its padding", Tree: zoo.Built(zoo.Two(g(2), []batchtest.Entry{gBatch(5, 4, zoo.At+2000)}, 5), padded(timeFile, 10*12)),
 		loud: []string{"timeindex-preallocated error " + timeFile + " 12 1"}}
-	unwritten := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-19200 time index full of zeros", Targets: []string{"data"},
-		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), nil), zoo.Tree{".lock": nil})}}
+	unwritten := pain{Name: "KAFKA-19200 time index full of zeros", Targets: []string{"data"},
+		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), nil), zoo.Tree{".lock": nil})}
 	unwritten.Sparse = map[string]int64{"data/" + zoo.Dir0 + timeFile: 10485756}
-	closed := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", Targets: []string{"data"},
-		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), padded(idxFile, 10<<20-24)), zoo.Tree{".kafka_cleanshutdown": nil})},
+	closed := pain{Name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", Targets: []string{"data"},
+		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), padded(idxFile, 10<<20-24)), zoo.Tree{".kafka_cleanshutdown": nil}),
 		loud: []string{"index-preallocated warning data/small-0/" + idxFile + " 24 3"}}
-	remote := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-15401 index in a remote log index cache", Targets: []string{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index"},
-		Tree: zoo.Tree{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index": make([]byte, 13)}},
+	remote := pain{Name: "KAFKA-15401 index in a remote log index cache", Targets: []string{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index"},
+		Tree: zoo.Tree{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index": make([]byte, 13)},
 		loud: []string{"index-size error 0_XBrKSZx8RQ6yJwWIDcVMgQ.index 8 -1"}}
 
 	hundred := &batchtest.Partition{Topic: "small", IndexInterval: -1}
 	for i := range int64(100) {
 		hundred.Segments = append(hundred.Segments, batchtest.NewSegment(5*i, gBatch(5*i, 3, zoo.At+i), gBatch(5*i+3, 2, zoo.At+i)))
 	}
-	one := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-12520 one bad index of a hundred", Tree: zoo.Built(hundred, put("00000000000000000210.index", 7, 119))},
+	one := pain{Name: "KAFKA-12520 one bad index of a hundred", Tree: zoo.Built(hundred, put("00000000000000000210.index", 7, 119)),
 		loud: []string{"index-position-not-a-batch error 00000000000000000210.index 0 0"}}
 
 	return []pain{
@@ -210,6 +210,6 @@ func indexPains() []pain {
 		sick("KAFKA-16310 time entry for the batch", []batchtest.Entry{firstLatest}, times(2)),
 		remote, one,
 		sick("KAFKA-5104 no index", g(4), func(t zoo.Tree) { delete(t, zoo.Dir0+idxFile) }, "index-missing warning "+idxFile+" -1 -1"),
-		{Exhibit: zoo.Exhibit{Name: "KAFKA-13603 empty newest segment without index", Tree: zoo.Tree{zoo.Dir0 + logFile: nil}}},
+		{Name: "KAFKA-13603 empty newest segment without index", Tree: zoo.Tree{zoo.Dir0 + logFile: nil}},
 	}
 }

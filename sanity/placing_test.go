@@ -84,7 +84,7 @@ func TestSequencesOnlyShowJumpsInAnUncompactedLogOfBatches(t *testing.T) {
 		{"with old messages", 0, true, false},
 	} {
 		p := partitionCheck{sawLegacy: c.legacy, distrust: trust{partition: c.distrust}}
-		p.gaps = []pendingGap{{gapKind: gapKind{code: finding.SequenceGap}, finding: finding.Finding{File: "0.log"}}}
+		p.gaps = []pendingGap{{code: finding.SequenceGap, finding: finding.Finding{File: "0.log"}}}
 		if got := p.sequenceJumps()["0.log"]; got != c.want {
 			t.Errorf("%s: the jump counts: %v", c.name, got)
 		}

@@ -48,7 +48,7 @@ func TestACheckLetsGoOfEachLogThatItHasFinished(t *testing.T) {
 		}
 		return watchedLog{f, onRead, func() { held.Add(-1) }}, size, nil
 	}
-	s := storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Open: open}}, path)
+	s := storetest.With(t, store.Options{Open: open}, path)
 	newChecker(s, Options{}).partition(t.Context(), s.Targets()[0].Partition, asTarget)
 	if heldAtEnd.Load() != 1 || opens.Load() != int64(len(logs)) {
 		t.Errorf("it opens %d logs, and holds %d while it reads the last one", opens.Load(), heldAtEnd.Load())

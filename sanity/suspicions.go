@@ -29,7 +29,7 @@ type suspicion struct {
 
 // newSuspicion returns a suspicion that shows for as long as the function says so.
 func newSuspicion(dir *logdir.Dir, name logdir.PartitionDir, fault confirm.Fault, shows func(now *logdir.Dir) bool) *suspicion {
-	s := &suspicion{Suspicion: confirm.Suspicion{LogDir: dir, Subject: name.String(), Fault: fault}}
+	s := &suspicion{LogDir: dir, Subject: name.String(), Fault: fault}
 	s.Shows = func(now *logdir.Dir) bool {
 		s.now = now
 		return shows(now)

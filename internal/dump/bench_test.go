@@ -64,9 +64,9 @@ func BenchmarkSchemas(b *testing.B) {
 	root, _ := capture(b)
 	for _, c := range []struct{ format, partition string }{{"avro", "orders-1"}, {"protobuf", "payments-0"}} {
 		var records []batchtest.Record
-		reader := topiclog.Reader{Last: 149, Visitor: topiclog.Visitor{Record: func(r *topiclog.Record) {
+		reader := topiclog.Reader{Last: 149, Record: func(r *topiclog.Record) {
 			records = append(records, batchtest.KV(string(r.RawKey), string(r.RawValue)))
-		}}}
+		}}
 		p := storetest.Open(b, filepath.Join(root, "data", c.partition)).Targets()[0].Partition
 		if err := p.View(b.Context(), func(v *logdir.View) error { return reader.Read(b.Context(), v, v.Logs()) }); err != nil {
 			b.Fatal(err)
@@ -157,7 +157,7 @@ func BenchmarkPlainRecords(b *testing.B) {
 }
 
 func firstValue(b *testing.B, partition string) (value string) {
-	reader := topiclog.Reader{Last: topiclog.All, Visitor: topiclog.Visitor{Record: func(r *topiclog.Record) { value = cmp.Or(value, string(r.RawValue)) }}}
+	reader := topiclog.Reader{Last: topiclog.All, Record: func(r *topiclog.Record) { value = cmp.Or(value, string(r.RawValue)) }}
 	p := storetest.Open(b, partition).Targets()[0].Partition
 	if err := p.View(b.Context(), func(v *logdir.View) error { return reader.Read(b.Context(), v, v.Logs()) }); err != nil || value == "" {
 		b.Fatal("no value:", err)

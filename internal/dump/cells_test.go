@@ -20,7 +20,7 @@ func TestACellIsOnlyNullIfTheRecordLacksThatPart(t *testing.T) {
 		{recordbatch.Record{HasKey: true, Key: []byte("k")}, Cell{Text: []byte("k")}, Cell{IsNull: true}},
 		{recordbatch.Record{HasValue: true}, Cell{IsNull: true}, Cell{}},
 	} {
-		w := renderer{recordWriter: recordWriter{logDump: &logDump{Options: optionsOf(t, "")}}, out: new(rendered)}
+		w := renderer{logDump: &logDump{Options: optionsOf(t, "")}, out: new(rendered)}
 		w.addRow(&c.record, decoded{})
 		if row := w.out.rows[0]; !isSameCell(row.Key, c.key) || !isSameCell(row.Value, c.value) {
 			t.Errorf("%+v gives %+v", c.record, row)

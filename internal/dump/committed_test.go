@@ -32,7 +32,7 @@ type history struct {
 }
 
 func newHistory(random *rand.Rand) *history {
-	h := &history{Partition: batchtest.Partition{Topic: "t"}, committed: map[string]bool{}}
+	h := &history{Topic: "t", committed: map[string]bool{}}
 	var open [4][]int64
 	var sequence [4]int32
 	var offset int64

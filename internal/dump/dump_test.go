@@ -19,7 +19,6 @@ import (
 	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/stream/ratelimit"
@@ -83,7 +82,7 @@ func (r *recorder) Findings(list ...finding.Finding) {
 func dumpOf(t testing.TB, o *Options, reading ratelimit.Reading, paths ...string) *recorder {
 	t.Helper()
 	var out bytes.Buffer
-	r, s := &recorder{Writer: &out, Stringer: &out, json: o.Format == JSON}, storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, paths...)
+	r, s := &recorder{Writer: &out, Stringer: &out, json: o.Format == JSON}, storetest.With(t, store.Options{Reading: reading}, paths...)
 	r.absent = func() assess.Absence { return assess.In(s).Absent(o.Needs()) }
 	rows, err := Run(t.Context(), s, r, o)
 	if err != nil {

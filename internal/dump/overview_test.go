@@ -155,7 +155,7 @@ func TestTotalCountsEachSegmentOnce(t *testing.T) {
 }
 
 func TestTotalKeepsTheCaveatsOfEachSegment(t *testing.T) {
-	first := Summary{File: "0.log", Partition: "t-0", Read: true, Figures: Figures{Records: 3, FirstOffset: 5, Estimated: true, MoreProducers: true}}
+	first := Summary{File: "0.log", Partition: "t-0", Read: true, Records: 3, FirstOffset: 5, Estimated: true, MoreProducers: true}
 	empty := Summary{File: "8.log", Partition: "t-0", Read: true, Figures: noFigures()}
 	total := Groups([]Summary{first, first, empty})[0].Total
 	if total.Records != 3 || total.FirstOffset != 5 || !total.Estimated || !total.MoreProducers {

@@ -32,7 +32,7 @@ func TestWhenValuesAreCopiedWithoutDecoding(t *testing.T) {
 		o := optionsOf(t, c.settings)
 		template, err := o.bindTemplate(&logdir.Partition{})
 		must(t, err)
-		w := renderer{recordWriter: recordWriter{logDump: &logDump{Options: o, template: template}}, out: new(rendered)}
+		w := renderer{logDump: &logDump{Options: o, template: template}, out: new(rendered)}
 		b := &recordbatch.Batch{}
 		recordbatch.ParseHeader(b, small, 0)
 		b.Data = small

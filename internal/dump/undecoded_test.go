@@ -122,7 +122,7 @@ func TestWhichSideOfARecordIsCounted(t *testing.T) {
 		{"a failure comes before a doubt", failed, doubt, keySide, 0},
 		{"a schema that was deleted permanently", plain, deleted, noSide, 0},
 	} {
-		w := renderer{recordWriter: recordWriter{logDump: &logDump{Options: optionsOf(t, "%k%s")}}, out: new(rendered)}
+		w := renderer{logDump: &logDump{Options: optionsOf(t, "%k%s")}, out: new(rendered)}
 		r := &recordbatch.Record{HasKey: true, HasValue: true}
 		d := decoded{schema: &schemas.Record{Key: c.key, Value: c.value}}
 		w.countDecoding(r, d, true)

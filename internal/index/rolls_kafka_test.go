@@ -16,7 +16,7 @@ func TestRollsAgreeWithKafka(t *testing.T) {
 		source := c.write(t, rolledBatches)
 		out := t.TempDir()
 		segments := k.Append(oracle.SegmentFile(source, 0, ".log"), oracle.LogOpts{
-			IndexInterval: oracle.Bytes(int(c.interval)), MaxIndexSize: int(c.maxIndexSize), OutDir: out,
+			IndexInterval: new(int(c.interval)), MaxIndexSize: int(c.maxIndexSize), OutDir: out,
 			Config: map[string]string{"segment.ms": "9000000000000000"}, // only a full index may cause a roll
 		})
 		var bases []int64

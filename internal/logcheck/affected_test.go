@@ -125,7 +125,7 @@ func TestOffsetsOfABatchThatGoesBack(t *testing.T) {
 		{"it ends the log", lone, Window{Complete: true}, 40, 49},
 		{"the end is unknown", lone, Window{}, -1, -1},
 		{"it is there twice", lone, Window{Complete: true, Before: new(full(10, 19))}, -1, -1},
-		{"the batch before it has the same content", lone, Window{Complete: true, Before: &Batch{Span: offsets.Span{First: 30, Last: 39}, crc: 10}}, 40, 49},
+		{"the batch before it has the same content", lone, Window{Complete: true, Before: &Batch{First: 30, Last: 39, crc: 10}}, 40, 49},
 		{"it continues a misplaced batch", lone, Window{Complete: true, AfterFault: true, Before: new(full(0, 9))}, -1, -1},
 		{"it is continued", lone, Window{Complete: true, Ahead: tens(20)}, -1, -1},
 		{"another misplaced batch follows", lone, Window{Complete: true, Ahead: tens(25)}, 40, 49},

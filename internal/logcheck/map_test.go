@@ -147,7 +147,7 @@ func TestWrappersAreOneRunOnlyIfTheyAreKnownToBeginAtTheBaseOffset(t *testing.T)
 		skipsWrappers bool
 		want          bool
 	}{{100, false, true}, {102, false, false}, {99, false, false}, {100, true, false}} {
-		log := Log{Segment: Segment{Base: c.base, Next: -1}, Reader: bytes.NewReader(data), Size: size, SkipsWrappers: c.skipsWrappers}
+		log := Log{Base: c.base, Next: -1, Reader: bytes.NewReader(data), Size: size, SkipsWrappers: c.skipsWrappers}
 		walk := NewWalk(t.Context(), log)
 		if m, err := walk.Finish(walk.Headers()); err != nil || m.IsOneRun(size) != c.want {
 			t.Errorf("%+v: %+v, %v", c, m, err)

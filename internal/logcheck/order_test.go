@@ -12,7 +12,7 @@ import (
 
 // full returns a batch with a record for each offset.
 func full(first, last int64) Batch {
-	return Batch{Span: offsets.Span{First: first, Last: last}, stored: first, Records: last - first + 1, crc: uint32(first), producerID: -1, baseSequence: -1}
+	return Batch{First: first, Last: last, stored: first, Records: last - first + 1, crc: uint32(first), producerID: -1, baseSequence: -1}
 }
 
 // tens returns batches of ten records.
@@ -112,7 +112,7 @@ func TestFirstWrapperMayBeginBelowTheBase(t *testing.T) {
 		b := full(c.last, c.last)
 		b.Position, b.legacy, b.hidesFirst = c.position, true, true
 		b.stored = c.last
-		b.SetContent(Content{Span: offsets.Span{First: 95, Last: c.last}, Records: c.last - 94}, s.Base)
+		b.SetContent(Content{First: 95, Last: c.last, Records: c.last - 94}, s.Base)
 		if fault := s.Order(&Window{Previous: -1, Batch: &b, Complete: true}); fault != c.fault {
 			t.Errorf("%+v: fault %d", c, fault)
 		}

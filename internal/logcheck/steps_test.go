@@ -36,7 +36,7 @@ func (d *disk) ReadAt(p []byte, position int64) (int, error) {
 }
 
 func (d *disk) walk(t *testing.T) *Walk {
-	return NewWalk(t.Context(), Log{Segment: Segment{Next: -1}, Reader: d, Size: int64(len(d.data))})
+	return NewWalk(t.Context(), Log{Next: -1, Reader: d, Size: int64(len(d.data))})
 }
 
 func TestGapsMakeAWalkReadLittleAhead(t *testing.T) {
@@ -169,7 +169,7 @@ func TestWhenAWalkOverHeadersReadsWholeBatches(t *testing.T) {
 		{"wrappers that are skipped", wrappers, -1, true, ".."},
 		{"no batch", nil, -1, false, ""},
 	} {
-		log := Log{Segment: Segment{Next: c.next}, Reader: bytes.NewReader(c.data), Size: int64(len(c.data)), SkipsWrappers: c.skipsWrappers}
+		log := Log{Next: c.next, Reader: bytes.NewReader(c.data), Size: int64(len(c.data)), SkipsWrappers: c.skipsWrappers}
 		got := ""
 		for step := range NewWalk(t.Context(), log).Headers() {
 			if step.Batch.Checked {
@@ -246,7 +246,7 @@ func TestWhereALogEnds(t *testing.T) {
 		{"the next segment has the last offsets", []int64{0, 2, 4}, 5, "{4 5}", 4, true},
 	} {
 		data, _ := logOf(c.firsts...)
-		w := NewWalk(t.Context(), Log{Segment: Segment{Next: c.next}, Reader: bytes.NewReader(data), Size: int64(len(data))})
+		w := NewWalk(t.Context(), Log{Next: c.next, Reader: bytes.NewReader(data), Size: int64(len(data))})
 		placed := ""
 		for step := range w.Steps() {
 			if _, isComplete := w.EndOffset(); isComplete && step.Batch.EndPosition() < int64(len(data)) {

@@ -282,7 +282,7 @@ func (w *Walk) accept(b *Batch) {
 	if b.First == b.floor || b.hidesFirst || w.afterFault {
 		return
 	}
-	gap := Gap{Span: offsets.Span{First: b.floor, Last: b.First - 1}, After: w.batches[w.current^1].Position, GivenUp: b.placeholder}
+	gap := Gap{First: b.floor, Last: b.First - 1, After: w.batches[w.current^1].Position, GivenUp: b.placeholder}
 	w.seen.Gaps = appendUpTo(mostGaps, w.seen.Gaps, gap)
 }
 

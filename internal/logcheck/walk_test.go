@@ -179,7 +179,7 @@ func TestHeadersBlameNoIntactBatch(t *testing.T) {
 		data := bytes.Clone(intact)
 		data[size+bit/8] ^= 1 << (bit % 8)
 		var found []finding.Finding
-		for step := range NewWalk(t.Context(), Log{Segment: Segment{Next: 8}, Reader: bytes.NewReader(data), Size: int64(len(data))}).Headers() {
+		for step := range NewWalk(t.Context(), Log{Next: 8, Reader: bytes.NewReader(data), Size: int64(len(data))}).Headers() {
 			if step.Finding != nil {
 				found = append(found, *step.Finding)
 			}

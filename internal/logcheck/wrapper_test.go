@@ -176,7 +176,7 @@ func TestAGapAfterTheFirstWrapperIsOnlyAFaultWithoutCompaction(t *testing.T) {
 }
 
 func TestAMovableBatchStaysBetweenItsNeighbours(t *testing.T) {
-	m := Movable{Span: offsets.Span{First: 14, Last: 16}, Room: offsets.Span{First: 10, Last: 19}}
+	m := Movable{First: 14, Last: 16, Room: offsets.Span{First: 10, Last: 19}}
 	for offset := range int64(25) {
 		mayBegin := offset >= 10 && offset <= 17
 		mayEnd := offset >= 12 && offset <= 19

@@ -177,8 +177,8 @@ func (f *Filter) Select(refs []PartitionRef) []PartitionRef {
 func (f *Filter) Segments(segments []Segment) []Segment {
 	if f.Newest > 0 {
 		logs := 0
-		for i := len(segments) - 1; i >= 0; i-- {
-			if segments[i].Log == nil {
+		for i, segment := range slices.Backward(segments) {
+			if segment.Log == nil {
 				continue
 			}
 			if logs++; logs == f.Newest {

@@ -140,7 +140,7 @@ func (p *Partition) uploadsAmong(files []Entry) (uploads []*upload) {
 			continue
 		}
 		if byStem[stem] == nil {
-			byStem[stem] = &upload{Segment: Segment{BaseOffset: base}, stem: filepath.Join(p.Path, stem), objects: map[string]*Entry{}}
+			byStem[stem] = &upload{BaseOffset: base, stem: filepath.Join(p.Path, stem), objects: map[string]*Entry{}}
 			uploads = append(uploads, byStem[stem])
 		}
 		byStem[stem].objects[extension] = e

@@ -51,11 +51,11 @@ func (o Outcome) Unread() error {
 // methods of Entry where they exist, because they cache the result.
 func Parse[T any](e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
 	if e == nil {
-		return Parsed[T]{Outcome: Outcome{Err: fs.ErrNotExist}}
+		return Parsed[T]{Err: fs.ErrNotExist}
 	}
 	f, size, err := e.Open()
 	if err != nil {
-		return Parsed[T]{Outcome: Outcome{Path: e.Path, Err: err}}
+		return Parsed[T]{Path: e.Path, Err: err}
 	}
 	defer f.Close()
 	value, err := read(f, size)
@@ -63,9 +63,9 @@ func Parse[T any](e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] 
 		fault.File = e.Path
 	}
 	if err != nil {
-		return Parsed[T]{Outcome: Outcome{Path: e.Path, Size: size, Err: err}}
+		return Parsed[T]{Path: e.Path, Size: size, Err: err}
 	}
-	return Parsed[T]{Value: value, Outcome: Outcome{Path: e.Path, Size: size}}
+	return Parsed[T]{Value: value, Path: e.Path, Size: size}
 }
 
 func parseOnce[T any](m *memo[Parsed[T]], e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
@@ -115,10 +115,10 @@ func parseListed[T any](e *Entry, kind Kind, issues []Issue, read func(*Entry) P
 	}
 	for _, issue := range issues {
 		if issue.isUnreadableName() && baseName(issue.Path) == kind.String() {
-			return Parsed[T]{Outcome: Outcome{Path: issue.Path, Err: issue}}
+			return Parsed[T]{Path: issue.Path, Err: issue}
 		}
 	}
-	return Parsed[T]{Outcome: Outcome{Err: fs.ErrNotExist}}
+	return Parsed[T]{Err: fs.ErrNotExist}
 }
 
 // Meta returns the content of meta.properties. A nil Dir has no files.

@@ -51,7 +51,7 @@ func TestWhenALogSeemsTooShortForATime(t *testing.T) {
 		{"another one was searched in vain", Considered{}, NoTimeInside, false},
 	} {
 		c.considered.end = 50
-		r := Result{Target: byTime(1000), Why: c.why, Steps: Steps{Considered: []Considered{c.considered}}}
+		r := Result{Target: byTime(1000), Why: c.why, Considered: []Considered{c.considered}}
 		if ends := endsOfShortLogs(&r); slices.Equal(ends, []int64{50}) != c.short {
 			t.Errorf("%s: the short logs end at %v", c.name, ends)
 		}

@@ -67,9 +67,9 @@ func TestTheEffectOfDamageDependsOnItsPlaceInTheWalk(t *testing.T) {
 		{"in the batch", 550, Target{Offset: 50}, IndexUsed, DamageInFound},
 		{"after the batch", 600, Target{Offset: 49}, IndexUsed, NoDamage},
 	} {
-		r := Result{Target: c.target, Found: &Found{BatchPosition: 500, BatchSize: 100, BatchBaseOffset: 50}}
-		r.Walks = []Walk{{Segment: s, lastSkipped: 300, Offset: Search[indexfile.OffsetEntry]{State: c.index, Entry: indexfile.OffsetEntry{Position: 100}}}}
-		r.Findings = []finding.Finding{damageAt(s, c.position, c.position+10)}
+		r := Result{Target: c.target, Found: &Found{BatchPosition: 500, BatchSize: 100, BatchBaseOffset: 50},
+			Walks:    []Walk{{Segment: s, lastSkipped: 300, Offset: Search[indexfile.OffsetEntry]{State: c.index, Entry: indexfile.OffsetEntry{Position: 100}}}},
+			Findings: []finding.Finding{damageAt(s, c.position, c.position+10)}}
 		got := r.Damage()
 		if affects := c.want == DamageAtTarget || c.want == DamageInFound; got != c.want || got.AffectsResult() != affects {
 			t.Errorf("%s: %v (affects the result: %v), want %v", c.name, got, got.AffectsResult(), c.want)
@@ -96,8 +96,8 @@ func TestASkippedSegmentMayHaveTheTimeInItsDamagedPart(t *testing.T) {
 		{"zeros don't", Considered{Segment: s}, byTime(400), nil, NoDamage},
 		{"the largest timestamp ignores the file's time", Considered{Segment: s, lastSlotTimestamp: -1}, largest, nil, NoDamage},
 	} {
-		r := Result{Target: c.target, Misled: c.misled, Findings: []finding.Finding{damageAt(s, 0, 10)}}
-		r.Considered = []Considered{c.considered}
+		r := Result{Target: c.target, Misled: c.misled, Findings: []finding.Finding{damageAt(s, 0, 10)},
+			Considered: []Considered{c.considered}}
 		if got := r.Damage(); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}

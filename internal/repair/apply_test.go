@@ -44,7 +44,7 @@ func TestARepairThatChangedNothingNeedsNoUndo(t *testing.T) {
 }
 
 func TestAFileOfTheLogDirThatStaysDamagedIsNotRepaired(t *testing.T) {
-	applied := Applied{Plan: &Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.MoveAway, Path: "a"}, {Kind: planned.MoveAway, Path: "b"}}}}}
+	applied := Applied{Plan: &Plan{Steps: []*planned.Step{{Kind: planned.MoveAway, Path: "a"}, {Kind: planned.MoveAway, Path: "b"}}}}
 	applied.setAsideInVain([]*planned.Step{{Kind: planned.MoveAway, Path: "b"}})
 	repairtest.Equal(t, "in vain", firstOf(t, applied.InVain).Path, "b")
 }

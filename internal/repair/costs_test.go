@@ -9,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
@@ -36,7 +35,7 @@ func TestOffsetsAtStake(t *testing.T) {
 func TestCostsNameOrCountThePartitions(t *testing.T) {
 	type losses = []*planned.Loss
 	loss := func(partition string, first, last int64) *planned.Loss {
-		return &planned.Loss{Partition: partition, Span: offsets.Span{First: first, Last: last}}
+		return &planned.Loss{Partition: partition, First: first, Last: last}
 	}
 	repairtest.Rows[losses, string]{
 		"two partitions":     {losses{loss("t-0", 1, 2), loss("t-1", 5, 5)}, "offsets 1-2 in t-0 and offset 5 in t-1"},

@@ -158,8 +158,7 @@ func (l *ledger) afterRepair(gone survey.Loss) impact.Impact {
 
 // impactOfTornEnd describes the unreadable bytes from an offset on. No file proves that a producer got an acknowledgement for them.
 func impactOfTornEnd(from int64) impact.Impact {
-	torn := survey.Loss{UnknownFrom: &from}
-	torn.MayBeMore = true
+	torn := survey.Loss{UnknownFrom: &from, MayBeMore: true}
 	i := lossImpact(impact.CutsEnd, torn)
 	i.ReusesOffsets = true
 	return i

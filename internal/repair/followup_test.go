@@ -3,7 +3,6 @@ package repair
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
@@ -44,12 +43,12 @@ func TestAFollowUpChangesNoMetadataLog(t *testing.T) {
 func TestAReplicaThatAFollowUpFillsIsNotFetchedAgain(t *testing.T) {
 	s := zooKeeper(t, "abc").zero(0, 1).leaders(ledByOther)
 	applied := &Applied{Plan: s.plan().Plan}
-	applied.add(&Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.Rebuild, Path: s.Replica(0)}, {Kind: planned.WriteLog, Path: "other"}}}})
+	applied.add(&Plan{Steps: []*planned.Step{{Kind: planned.Rebuild, Path: s.Replica(0)}, {Kind: planned.WriteLog, Path: "other"}}})
 	repairtest.Equal(t, "left to startup", applied.LeftToStartup, 1)
-	applied.add(&Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.WriteLog, Path: s.Replica(0)}}}})
+	applied.add(&Plan{Steps: []*planned.Step{{Kind: planned.WriteLog, Path: s.Replica(0)}}})
 	repairtest.Equal(t, "left to startup", applied.LeftToStartup, 0)
 	repairtest.Equal(t, "refetches", len(applied.Refetches), 0)
-	applied.add(&Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.WriteLog, Path: s.Replica(0)}}}})
+	applied.add(&Plan{Steps: []*planned.Step{{Kind: planned.WriteLog, Path: s.Replica(0)}}})
 	repairtest.Equal(t, "after a further rewrite", applied.LeftToStartup, 0)
 }
 
@@ -58,7 +57,7 @@ func TestEachLossIsListedOnce(t *testing.T) {
 	repairtest.Rows[*planned.Loss, int]{
 		"the same":          {&planned.Loss{Partition: "t-0"}, 1},
 		"another partition": {&planned.Loss{Partition: "t-1"}, 2},
-		"other offsets":     {&planned.Loss{Partition: "t-0", Span: offsets.Span{Last: 1}}, 2},
+		"other offsets":     {&planned.Loss{Partition: "t-0", Last: 1}, 2},
 	}.Check(t, func(l *planned.Loss) int { return len(withLosses(known, []*planned.Loss{l})) })
 }
 

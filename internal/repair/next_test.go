@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/repair/decision"
@@ -29,7 +28,7 @@ func TestStatusSaysWhatTheRepairDoesForTheWorstProblem(t *testing.T) {
 	ofIndex := kraft(t, "ab|c").badIndex(0, 0).plan()
 	ofMetadata := kraft(t, "a", "a").controllers(0).zeroMetadata(0).plan()
 	waiting := new(decision.Decision)
-	stray := Remedy{Problem: facts.Problem{Code: finding.PartitionStray}, WaitsFor: waiting}
+	stray := Remedy{Code: finding.PartitionStray, WaitsFor: waiting}
 	for name, c := range map[string]struct {
 		plan  outline
 		worst Remedy

@@ -34,8 +34,8 @@ func TestDeletedBatchesOnlyGoWhereACheckpointHidesThem(t *testing.T) {
 			"a new log dir":     {Request{}, 0},
 			"its own log dir":   {Request{For: own}, 0},
 			"another log dir":   {Request{For: other}, start},
-			"a redacted result": {Request{Options: Options{Redact: true}}, start},
-			"a cut":             {Request{Options: Options{Range: &offsets.Span{First: 0, Last: end}}}, start},
+			"a redacted result": {Request{Redact: true}, start},
+			"a cut":             {Request{Range: &offsets.Span{First: 0, Last: end}}, start},
 		} {
 			if c.request.Range != nil && start == end {
 				continue // it has no records, which is an error
@@ -71,7 +71,7 @@ func TestALostCheckpointIsReported(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		cut := Request{OutDir: filepath.Join(t.TempDir(), "out"), Options: Options{Range: &offsets.Span{First: 0, Last: 3}}}
+		cut := Request{OutDir: filepath.Join(t.TempDir(), "out"), Range: &offsets.Span{First: 0, Last: 3}}
 		err := call{Paths: []string{dir}, Request: cut}.run(t.Context(), nil, new(result).tell)
 		if (err != nil) != c.lost || err != nil && !errors.As(err, new(store.LostLogStartError)) {
 			t.Errorf("%s: %v", name, err)

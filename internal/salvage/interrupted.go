@@ -92,7 +92,7 @@ func (n *interruptions) addPurged(producers []statefile.ProducerEntry) {
 // batch of it, so the records of the other batches aren't counted.
 func remoteStretch(p *statefile.ProducerEntry) stretch {
 	return stretch{
-		Transaction: Transaction{ProducerID: p.ProducerID, FirstOffset: p.CurrentTxnFirstOffset, LastOffset: p.LastOffset, Records: int64(p.OffsetDelta) + 1},
+		ProducerID: p.ProducerID, FirstOffset: p.CurrentTxnFirstOffset, LastOffset: p.LastOffset, Records: int64(p.OffsetDelta) + 1,
 		last: recordbatch.Batch{
 			Magic: 2, ProducerEpoch: p.ProducerEpoch, BaseSequence: p.FirstSequence, LastOffsetDelta: p.OffsetDelta, MaxTimestamp: p.LastTimestamp,
 		},
@@ -149,7 +149,7 @@ func (n *interruptions) add(entry *intact.Entry) {
 func (n *interruptions) end(offset int64) []*interrupted {
 	// The offsets after the end count as one more hole, because the marker of an open transaction may be lost
 	// there. The field lost marks a hole that is due to damage, or to a file that is missing or ends too early.
-	n.hole(hole{Span: offsets.Span{First: offset, Last: math.MaxInt64}, lost: true})
+	n.hole(hole{First: offset, Last: math.MaxInt64, lost: true})
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
 		n.open[producer].endStretch(n.holes, math.MaxInt64)
 		for i := range n.open[producer].stretches {
@@ -192,7 +192,7 @@ func (t *interrupted) add(entry *intact.Entry, holes []hole) {
 	}
 	s := &t.current
 	if s.Records == 0 || s.isRemote { // if possible, name a transaction by a batch that the operator can look at
-		*s = stretch{Transaction: Transaction{ProducerID: b.ProducerID, FirstOffset: entry.First}}
+		*s = stretch{ProducerID: b.ProducerID, FirstOffset: entry.First}
 	}
 	s.LastOffset = entry.Last
 	s.Records += entry.Records

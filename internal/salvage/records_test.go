@@ -77,7 +77,7 @@ func TestRecordsOfTransactions(t *testing.T) {
 				return nil
 			}).summaries[0]
 			var want []string
-			for _, w := range strings.Fields(c.want) {
+			for w := range strings.FieldsSeq(c.want) {
 				if !committed || !strings.Contains(w, "-") && w != "11?" {
 					want = append(want, w)
 				}

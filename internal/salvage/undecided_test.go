@@ -91,7 +91,7 @@ func TestCommittedRecordsOfUnknownOutcomeAreAFailure(t *testing.T) {
 		var r result
 		var f failures
 		c.query.Visit = func(*Found) error { return nil }
-		err := Records(t.Context(), storetest.Open(t, dir), Request{Options: Options{Tell: r.tell}}, c.query, &f)
+		err := Records(t.Context(), storetest.Open(t, dir), Request{Tell: r.tell}, c.query, &f)
 		if err = errors.Join(err, f.err); err != nil {
 			t.Fatal(err)
 		}

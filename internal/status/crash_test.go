@@ -50,7 +50,7 @@ func TestLostEndsShareOneReason(t *testing.T) {
 	} {
 		var all []*objection
 		for _, p := range c.problems {
-			all = append(all, &objection{Objection: facts.Objection{Reason: own}, problem: p})
+			all = append(all, &objection{Reason: own, problem: p})
 		}
 		r.explainLostEnds(all)
 		for _, o := range all {

@@ -19,7 +19,7 @@ func TestADeletionIsTheLastReasonNotToStart(t *testing.T) {
 	torn := problemWith(finding.LogTornTail, leftToStartup)
 	lagging := problemWith(finding.ReplicaBehind, onlyAWarning, withStep(run("compare")))
 	catchesUp := problemWith(finding.ReplicaBehind, leftToStartup, withStep(run("compare")))
-	disk := []repair.Objection{{Objection: facts.Objection{Precondition: finding.NeedsOwnLogDir, Reason: "a disk"}, Next: run("mount")}}
+	disk := []repair.Objection{{Precondition: finding.NeedsOwnLogDir, Reason: "a disk", Next: run("mount")}}
 	for name, c := range map[string]struct {
 		problems    remedies
 		others      []repair.Objection

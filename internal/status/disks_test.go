@@ -61,7 +61,7 @@ func (d *oddDisk) space(path string) (logdir.Space, error) {
 }
 
 func (d *oddDisk) Open() *store.Store {
-	return storetest.With(d.T, store.Options{FSOptions: logdir.FSOptions{Space: d.space}}, d.Dirs...)
+	return storetest.With(d.T, store.Options{Space: d.space}, d.Dirs...)
 }
 
 // advice returns the answers of status and of repair.

@@ -38,7 +38,7 @@ func TestOnlyTheHighestCommitPastTheEndOfAPartitionIsKept(t *testing.T) {
 		higher:    {higher},
 		elsewhere: {first, elsewhere},
 	} {
-		screen := &Screen{Object: Object{CommitsPastEnd: []CommitObject{first}}}
+		screen := &Screen{CommitsPastEnd: []CommitObject{first}}
 		screen.addCommitPastEnd(added)
 		if !slices.Equal(screen.CommitsPastEnd, want) {
 			t.Errorf("after %+v: got %+v", added, screen.CommitsPastEnd)

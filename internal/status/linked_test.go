@@ -35,7 +35,7 @@ func TestALinkedPartitionNeedsRoomOnItsOwnDisk(t *testing.T) {
 		}
 		return logdir.Space{ID: "other", Size: 1 << 40, Free: 1 << 40, Block: 4096}, nil
 	}
-	s := storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Space: space}}, c.Dirs...)
+	s := storetest.With(t, store.Options{Space: space}, c.Dirs...)
 	report, err := status.Read(t.Context(), s, unasked, facts.Options{})
 	c.Must(err)
 	if report.Start != facts.No || !strings.HasSuffix(report.Next.Line(), link) {

@@ -20,10 +20,10 @@ import (
 func exactly(records int64) facts.RecordCount { return facts.RecordCount{Records: records} }
 
 func upTo(records int64) facts.RecordCount {
-	return facts.RecordCount{Records: records, Bounds: facts.Bounds{MayBeFewer: true}}
+	return facts.RecordCount{Records: records, MayBeFewer: true}
 }
 
-var unknownCount = facts.RecordCount{Bounds: facts.Bounds{MayBeMore: true}}
+var unknownCount = facts.RecordCount{MayBeMore: true}
 
 func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 	crashed := func(partition string, records int64, action advice.Action) *repair.Remedy {
@@ -48,8 +48,8 @@ func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 		damaged("undecided-0"),
 	}}
 	r.Costs.Losses = []*planned.Loss{
-		{Partition: "given-up-0", Span: offsets.Span{First: 6, Last: 9}},
-		{Partition: "given-up-0", Span: offsets.Span{First: 10, Last: -1}},
+		{Partition: "given-up-0", First: 6, Last: 9},
+		{Partition: "given-up-0", First: 10, Last: -1},
 	}
 	r.Question = &advice.Question{OnlyBroker: advice.Do("accept", advice.Kafsck("repair").Flag("--accept-loss", "-accepted-0"))}
 	lost, missing := r.Losses()

@@ -35,7 +35,7 @@ type objection struct {
 }
 
 func leavesOpen(precondition finding.Precondition, reason string) *objection {
-	return &objection{Objection: facts.Objection{Precondition: precondition, Reason: reason}}
+	return &objection{Precondition: precondition, Reason: reason}
 }
 
 // isAboutDeletion reports whether the objection is about records that the broker has marked for deletion.
@@ -80,7 +80,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, leavesOpen(finding.NeedsCompleteLogs, "this copy lacks the newest records; to start from it, unpack it and check it again"))
 	}
 	if s.allRunning() {
-		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()}})
+		all = append(all, &objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()})
 	}
 	return all
 }
@@ -146,9 +146,9 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	case p.FailsStartup && precondition != finding.NeedsOwnLogDir:
 		precondition = finding.NeedsLoadableFiles
 	}
-	all := []*objection{{Objection: facts.Objection{Precondition: precondition, Refutes: refutes, Reason: reason}, problem: p}}
+	all := []*objection{{Precondition: precondition, Refutes: refutes, Reason: reason, problem: p}}
 	if p.Refutation != "" && precondition != finding.NeedsCompleteLogs {
-		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsCompleteLogs, Refutes: true, Reason: reason}, problem: p})
+		all = append(all, &objection{Precondition: finding.NeedsCompleteLogs, Refutes: true, Reason: reason, problem: p})
 	}
 	// A replica lacks records if startup truncates its log or the log is damaged, so it must not become the leader.
 	// That is a second precondition, which the same problem leaves open.

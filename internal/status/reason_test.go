@@ -37,7 +37,7 @@ func TestTheNextStepGetsAReasonIfTheHeadlineIsAboutSomethingElse(t *testing.T) {
 		"the other needs no answer":     {other: waitsFor(decision.Decision{}), reason: "other", next: run("ask"), question: quorum},
 	} {
 		main := &objection{problem: problemWith(finding.LogGarbage, withStep(run("main")))}
-		other := &objection{Objection: facts.Objection{Reason: c.reason}, problem: problemWith(finding.LogGarbage, c.other)}
+		other := &objection{Reason: c.reason, problem: problemWith(finding.LogGarbage, c.other)}
 		a.report = &Report{Reason: "main", mainObjection: main, allObjections: []*objection{other, main}}
 		a.report.First = repair.First{Next: c.next, Question: c.question}
 		a.report.nextObjection = a.objectionForNext()
@@ -61,7 +61,7 @@ func TestTheAdviceFixesTheReasonOnlyIfItRepairsItWithoutADecision(t *testing.T) 
 		"it is no problem":    {new(objection), repairs, false},
 		"there is no reason":  {nil, repairs, false},
 	} {
-		r := &Report{mainObjection: c.main, First: repair.First{Next: c.next}}
+		r := &Report{mainObjection: c.main, Next: c.next}
 		if r.AdviceFixesReason() != c.want {
 			t.Errorf("%s: want %v", name, c.want)
 		}

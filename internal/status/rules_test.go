@@ -138,7 +138,7 @@ func TestWhichClaimsAProblemSpeaksAgainst(t *testing.T) {
 func TestWeigh(t *testing.T) {
 	const name = finding.NeedsLoadableFiles
 	first, second := leavesOpen(name, "first"), leavesOpen(name, "second")
-	refutes := &objection{Objection: facts.Objection{Precondition: name, Refutes: true, Reason: "refutes"}}
+	refutes := &objection{Precondition: name, Refutes: true, Reason: "refutes"}
 	for _, c := range []struct {
 		objections []*objection
 		standing   Standing
@@ -190,7 +190,7 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 		"KRaft without meta.properties":    {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.KRaft)}, false},
 		"only some partitions were chosen": {facts.LogDir{Evidence: withMode(evidence.KRaft)}, true},
 	} {
-		r := &Report{Report: facts.Report{Dirs: []*facts.LogDir{&c.dir}}}
+		r := &Report{Dirs: []*facts.LogDir{&c.dir}}
 		if got := r.showOwnLogDir(); got.enough != c.want {
 			t.Errorf("%s: %+v", name, got)
 		}
@@ -215,7 +215,7 @@ func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
 		"each partition has its evidence":    {unproven(facts.ByOtherCopy, facts.ByRepair, facts.ByOperator), true},
 		"one has none":                       {unproven(facts.ByOtherCopy, facts.NoEvidence), false},
 	} {
-		r := &Report{Report: facts.Report{Compared: c.Compared}}
+		r := &Report{Compared: c.Compared}
 		if got := r.showNoShortLeader(); got.enough != c.want {
 			t.Errorf("%s: %+v", name, got)
 		}
@@ -238,7 +238,7 @@ func TestFailing(t *testing.T) {
 		"a log dir that no group can use": {doubt: finding.Finding{Code: finding.OwnerMismatch}, want: true},
 		"a group may give access":         {doubt: dependsOnGroup},
 	} {
-		r := &Report{Report: facts.Report{Unverified: []finding.Finding{c.doubt}}}
+		r := &Report{Unverified: []finding.Finding{c.doubt}}
 		if c.problem != nil {
 			r.Problems = []*repair.Remedy{c.problem}
 		}
@@ -272,9 +272,9 @@ func TestWhenARunningBrokerIsTheOnlyObjection(t *testing.T) {
 		Report
 		want bool
 	}{
-		"it runs":                   {Report{Report: facts.Report{BrokerRunning: true}}, true},
-		"it has damage too":         {Report{Report: facts.Report{BrokerRunning: true}, State: Damaged}, false},
-		"another broker is stopped": {Report{Report: facts.Report{BrokerRunning: true, Dirs: stopped}}, false},
+		"it runs":                   {Report{BrokerRunning: true}, true},
+		"it has damage too":         {Report{BrokerRunning: true, State: Damaged}, false},
+		"another broker is stopped": {Report{BrokerRunning: true, Dirs: stopped}, false},
 		"no log dir was read":       {Report{}, false},
 	} {
 		if c.onlyRunning() != c.want || c.runsOrMayStart() != c.want {

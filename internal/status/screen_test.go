@@ -35,7 +35,7 @@ func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
 	r.CatchUp = step
 	r.Preconditions[0].Next = step
 	r.Costs.Others = []string{"only-on-request"}
-	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Finding: new(finding.Finding)}, Step: step}}
+	r.Problems = []*repair.Remedy{{Finding: new(finding.Finding), Step: step}}
 	for commands, want := range map[status.Commands]int{status.WithCommands: 5, status.WithoutCommands: 0} {
 		if got := jsonOf(t, r.Screen(status.Verbatim, commands).Each); strings.Count(got, "only-on-request") != want {
 			t.Errorf("with commands: %v: %s", commands, got)
@@ -49,7 +49,7 @@ func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
 
 func TestAProblemObjectHasItsPartitionAndStake(t *testing.T) {
 	r := status.Unplanned(facts.Stored())
-	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Partition: "orders-0", Finding: new(finding.Finding)}, AtStake: &facts.RecordCount{Records: 7}}}
+	r.Problems = []*repair.Remedy{{Partition: "orders-0", Finding: new(finding.Finding), AtStake: &facts.RecordCount{Records: 7}}}
 	got := jsonOf(t, r.Screen(status.Verbatim, status.WithoutCommands).Each)
 	if !strings.Contains(got, `"partition":"orders-0"`) || !strings.Contains(got, `"atStake":7`) || strings.Contains(got, `"loose"`) {
 		t.Error(got)

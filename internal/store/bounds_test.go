@@ -114,7 +114,7 @@ func TestOnlyATopicsPartitionIsLookedUpInRemoteStorage(t *testing.T) {
 			}
 			return logdir.Disk.OpenFile(file)
 		}
-		s, err := store.Open(t.Context(), []string{path}, store.Options{FSOptions: logdir.FSOptions{Open: open}})
+		s, err := store.Open(t.Context(), []string{path}, store.Options{Open: open})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,10 +19,10 @@ func TestEachFileIsReadOnce(t *testing.T) {
 	partitions, _ := filepath.Glob(filepath.Join(dir, "[a-z]*-0"))
 	for _, paths := range [][]string{{dir}, partitions} {
 		opens := map[string]int{}
-		s, err := Open(t.Context(), paths, Options{FSOptions: logdir.FSOptions{Open: func(path string) (logdir.Opened, int64, error) {
+		s, err := Open(t.Context(), paths, Options{Open: func(path string) (logdir.Opened, int64, error) {
 			opens[path]++
 			return readonly.Open(path)
-		}}})
+		}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -100,8 +100,8 @@ func (l *load) completeSwaps(swaps []string) error {
 		}
 	}
 	for _, name := range l.dir.names() {
-		if strings.HasSuffix(name, sufSwap) {
-			if err := l.renameFile(name, strings.TrimSuffix(name, sufSwap), reasonSwap); err != nil {
+		if final, ok := strings.CutSuffix(name, sufSwap); ok {
+			if err := l.renameFile(name, final, reasonSwap); err != nil {
 				return err
 			}
 		}

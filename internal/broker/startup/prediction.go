@@ -269,7 +269,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 				base = -1
 			}
 			size := l.dir.files[name].size
-			l.logs[name] = &logDecision{Decision: Decision{File: l.dir.abs(name), BaseOffset: base, Action: Keep, SizeBefore: size, Position: -1, Lost: NoLoss()}}
+			l.logs[name] = &logDecision{File: l.dir.abs(name), BaseOffset: base, Action: Keep, SizeBefore: size, Position: -1, Lost: NoLoss()}
 		}
 	}
 	if o.replay {

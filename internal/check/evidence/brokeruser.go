@@ -78,7 +78,7 @@ func (r *brokerUser) mayInGroup(need xattr.Permissions, o object) (gid uint32, o
 // ownerOf returns the owner of a file in a log dir, with the groups that can be inferred from the
 // file and the directory. Root's group is ignored, because "chown -R kafka" leaves it in place.
 func ownerOf(file logdir.Access, dir object) brokerUser {
-	r := brokerUser{User: User{UID: file.UID}, gid: file.GID}
+	r := brokerUser{UID: file.UID, gid: file.GID}
 	if file.GID != 0 {
 		r.Groups = []uint32{file.GID}
 	}

@@ -222,7 +222,7 @@ func TestAnAbortPastTheEndOfTheNewestLogHidesLaterCommits(t *testing.T) {
 		want       bool
 	}{{true, 20, true}, {true, 19, false}, {false, 20, false}} {
 		s := &Loaded{End: End{Newest: c.newest, LastOffset: 19}, transactions: new(transactions)}
-		e := &txnEntry{TxnEntry: indexfile.TxnEntry{FirstOffset: 5, LastOffset: c.lastOffset}}
+		e := &txnEntry{FirstOffset: 5, LastOffset: c.lastOffset}
 		if got := s.coversACommit(t.Context(), e); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}

@@ -208,8 +208,8 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 
 // lastRight returns the last right slot, −1 if there is none.
 func (s *slots) lastRight() int {
-	for i := len(s.states) - 1; i >= 0; i-- {
-		if s.states[i] == right || s.states[i] == rightLater {
+	for i, state := range slices.Backward(s.states) {
+		if state == right || state == rightLater {
 			return i
 		}
 	}

@@ -57,7 +57,7 @@ func TestNoShortReplicaIsElected(t *testing.T) {
 func describeAll(c *aged.Cluster, stopped int32, topic string, state *elections.State) string {
 	answer := state.Describe(topic, "")
 	other := stopped%3 + 1
-	led := elections.State{Settings: elections.Settings{Replicas: 3, MinISR: 1}, Leader: other, ISR: []int32{other}}
+	led := elections.State{Replicas: 3, MinISR: 1, Leader: other, ISR: []int32{other}}
 	for _, name := range c.Names() {
 		if name, isFirst := strings.CutSuffix(name, "-0"); isFirst && name != topic {
 			answer += led.Describe(name, "")

@@ -27,19 +27,19 @@ type kind struct {
 
 var kinds = []kind{
 	{name: "plain"},
-	{name: "compacted", Shape: chaos.Shape{Compacted: true}},
-	{name: "diverged", Shape: chaos.Shape{Diverged: true}},
-	{name: "zookeeper", Shape: chaos.Shape{ZooKeeper: true}},
-	{name: "disks", Shape: chaos.Shape{TwoDisks: true}},
-	{name: "quorum", Shape: chaos.Shape{Quorum: true}},
+	{name: "compacted", Compacted: true},
+	{name: "diverged", Diverged: true},
+	{name: "zookeeper", ZooKeeper: true},
+	{name: "disks", TwoDisks: true},
+	{name: "quorum", Quorum: true},
 	{name: "apart", apart: true},
-	{name: "all-kraft", Shape: chaos.Shape{Compacted: true, Diverged: true, TwoDisks: true, Quorum: true}, apart: true},
-	{name: "all-zookeeper", Shape: chaos.Shape{Compacted: true, Diverged: true, TwoDisks: true, ZooKeeper: true}, apart: true},
-	{name: "lived", Shape: chaos.Shape{Lived: true}},
-	{name: "lived-zookeeper", Shape: chaos.Shape{Lived: true, Compacted: true, ZooKeeper: true}},
-	{name: "lived-compacted", Shape: chaos.Shape{Lived: true, Compacted: true, TwoDisks: true}},
-	{name: "purged", Shape: chaos.Shape{Purged: true}},
-	{name: "purged-zookeeper", Shape: chaos.Shape{Purged: true, ZooKeeper: true}, apart: true},
+	{name: "all-kraft", Compacted: true, Diverged: true, TwoDisks: true, Quorum: true, apart: true},
+	{name: "all-zookeeper", Compacted: true, Diverged: true, TwoDisks: true, ZooKeeper: true, apart: true},
+	{name: "lived", Lived: true},
+	{name: "lived-zookeeper", Lived: true, Compacted: true, ZooKeeper: true},
+	{name: "lived-compacted", Lived: true, Compacted: true, TwoDisks: true},
+	{name: "purged", Purged: true},
+	{name: "purged-zookeeper", Purged: true, ZooKeeper: true, apart: true},
 }
 
 func eachDay(t *testing.T, days uint64, test func(*operator, kind)) {

@@ -18,10 +18,10 @@ func TestTwoAccidents(t *testing.T) { eachPairOfAccidents(t, 0, 3) }
 func eachPairOfAccidents(t *testing.T, first, seeds uint64) {
 	for i, k := range []kind{
 		{name: "replicated"},
-		{name: "purged", Shape: chaos.Shape{Purged: true, ZooKeeper: true}},
-		{name: "only-replica", Shape: chaos.Shape{OneReplica: true}},
-		{name: "only-replica-purged", Shape: chaos.Shape{OneReplica: true, Purged: true}},
-		{name: "only-replica-zookeeper", Shape: chaos.Shape{OneReplica: true, ZooKeeper: true}},
+		{name: "purged", Purged: true, ZooKeeper: true},
+		{name: "only-replica", OneReplica: true},
+		{name: "only-replica-purged", OneReplica: true, Purged: true},
+		{name: "only-replica-zookeeper", OneReplica: true, ZooKeeper: true},
 	} {
 		for seed := range fixture.Seeds(t, seeds) {
 			seed += first

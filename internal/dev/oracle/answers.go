@@ -24,7 +24,7 @@ func (c *Client) Answers(dir string, offsets, timestamps []int64) map[string][]s
 		Loaded
 		Answers map[string][]string `json:"answers"`
 	}
-	opts := LoadOpts{Clean: true, LogOpts: LogOpts{MaxIndexSize: 1 << 20}}
+	opts := LoadOpts{Clean: true, MaxIndexSize: 1 << 20}
 	c.must("load", map[string]any{"dir": dir, "offsets": offsets, "timestamps": timestamps}, opts, &result)
 	if result.Failure != nil {
 		return map[string][]string{"offsets": {result.Failure.Class}}

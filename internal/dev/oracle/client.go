@@ -80,7 +80,9 @@ type LogOpts struct {
 }
 
 // Bytes returns a pointer for LogOpts.IndexInterval.
-func Bytes(n int) *int { return &n }
+//
+//go:fix inline
+func Bytes(n int) *int { return new(n) }
 
 // Logged is a line that Kafka logged during a request: level, class, text.
 type Logged struct {

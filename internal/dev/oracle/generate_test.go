@@ -48,7 +48,7 @@ func TestGeneratedIsLegal(t *testing.T) {
 
 // small limits the preallocated index files, which would otherwise take 10 MiB each
 // and most of the time.
-var small = LogOpts{NowMs: 1_700_000_100_000, IndexInterval: Bytes(100), MaxIndexSize: 1 << 16}
+var small = LogOpts{NowMs: 1_700_000_100_000, IndexInterval: new(100), MaxIndexSize: 1 << 16}
 
 func checkLegal(t *testing.T, k *Client, g *Generated, what string) {
 	t.Helper()

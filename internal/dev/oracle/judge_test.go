@@ -129,7 +129,7 @@ func TestRecoverIsTheBrokers(t *testing.T) {
 			base := baseOf(t, name)
 			out := filepath.Join(t.TempDir(), "out")
 			rec := k.Recover(dir, base, RecoverOpts{
-				LogOpts:       LogOpts{IndexInterval: Bytes(r.Interval), MaxIndexSize: r.MaxBytes, OutDir: out},
+				IndexInterval: new(r.Interval), MaxIndexSize: r.MaxBytes, OutDir: out,
 				ProducerState: FromReplay,
 			})
 			if !rec.OK {

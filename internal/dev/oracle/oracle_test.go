@@ -141,7 +141,7 @@ func TestRecoverLookupIndexes(t *testing.T) {
 	k := Open(t)
 	dir := filepath.Join(root, "t-0")
 	kept := filepath.Join(t.TempDir(), "kept")
-	rec := k.Recover(dir, 0, RecoverOpts{LogOpts: LogOpts{IndexInterval: Bytes(1000), OutDir: kept}, ProducerState: FromReplay})
+	rec := k.Recover(dir, 0, RecoverOpts{IndexInterval: new(1000), OutDir: kept, ProducerState: FromReplay})
 	if !rec.OK || rec.Failure != nil || rec.TruncatedBytes != 0 || rec.NextOffset != 500 || rec.LargestTimestamp != 1_700_000_000_399 {
 		t.Errorf("recover %+v", rec)
 	}
@@ -179,7 +179,7 @@ func TestLoadSnapshotDump(t *testing.T) {
 	root, _ := brokerDir(t)
 	k := Open(t)
 	dir := filepath.Join(root, "t-0")
-	loaded := k.Load(dir, LoadOpts{LogOpts: LogOpts{NowMs: 1_700_000_001_000}}) // otherwise both producers would have expired
+	loaded := k.Load(dir, LoadOpts{NowMs: 1_700_000_001_000}) // otherwise both producers would have expired
 	if !loaded.Loaded || loaded.LogEndOffset != 500 || len(loaded.Segments) != 1 || loaded.Segments[0].NextOffset != 500 ||
 		len(loaded.Producers) != 3 || len(loaded.Changes.Removed) != 0 {
 		t.Errorf("load %+v", loaded)

@@ -54,7 +54,7 @@ type Scene struct {
 // New has the log dir "data" of a single KRaft node that was stopped cleanly.
 func New(t *testing.T) *Scene {
 	t.Helper()
-	s := &Scene{T: t, Root: t.TempDir(), Given: []string{"data"}, Now: Written.Add(time.Hour), Options: store.Options{ConfigDirs: true}}
+	s := &Scene{T: t, Root: t.TempDir(), Given: []string{"data"}, Now: Written.Add(time.Hour), ConfigDirs: true}
 	segment := func(base int64) *batchtest.Segment {
 		return batchtest.NewSegment(base, batchtest.NewBatch(base, Written.UnixMilli(), batchtest.KV("a", "1"), batchtest.KV("b", "2")))
 	}

@@ -51,7 +51,7 @@ func (s Sources) Decoder(topic string, allValues bool) *Decoder {
 
 func (s Sources) side(plain *Plain, subject string) sideDecoder {
 	if plain != nil || s.Registry == nil {
-		return sideDecoder{plain: plain, writer: writer{isStrict: true}}
+		return sideDecoder{plain: plain, isStrict: true}
 	}
 	return sideDecoder{registry: s.Registry, subject: subject, expected: s.Registry.hasSubject(subject)}
 }

@@ -130,7 +130,7 @@ const anyKind = ""
 func (im *image) ensureGroup(name string, kind Type) *state {
 	s := im.groups[name]
 	if s == nil {
-		s = &state{Group: Group{Name: name}, coordinator: im.coordinator}
+		s = &state{Name: name, coordinator: im.coordinator}
 		const kindNotYetKnown = ""
 		s.resetKeepingOffsets(kindNotYetKnown)
 		im.groups[name] = s

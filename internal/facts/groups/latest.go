@@ -45,7 +45,7 @@ func (l *latestRecords) hold(topic topics.Topic, b *recordbatch.Batch, r *record
 		if !topic.HasPlainlyValidKey(r) {
 			return false
 		}
-		held = &heldRecord{Record: recordbatch.Record{Key: slices.Clone(r.Key), HasKey: true, HasValue: true}}
+		held = &heldRecord{Key: slices.Clone(r.Key), HasKey: true, HasValue: true}
 		l.byKey[string(r.Key)] = held
 	}
 	if l.last != nil {

@@ -25,7 +25,7 @@ func TestWhetherAnotherBrokerMayLead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cluster := &Cluster{Sources: Sources{Leaders: leaders, Remote: c.remote}}
+		cluster := &Cluster{Leaders: leaders, Remote: c.remote}
 		if got := cluster.mayBeLedElsewhere(logdir.PartitionDir{Topic: "t"}, []int32{1}); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
 		}

@@ -16,7 +16,7 @@ func TestWhenTwoBatchesAgree(t *testing.T) {
 		a, b      intact.Entry
 		cleanedTo int64
 	}
-	batch := intact.Entry{Span: offsets.Span{First: 4, Last: 5}, Batch: recordbatch.Batch{Magic: 2, Count: 2, LastOffsetDelta: 1}}
+	batch := intact.Entry{First: 4, Last: 5, Batch: recordbatch.Batch{Magic: 2, Count: 2, LastOffsetDelta: 1}}
 	rule := func(p pair) bool { return p.a.Agrees(&p.b, p.cleanedTo) }
 	for _, cleanedTo := range []int64{0, 9} {
 		checkRule(t, rule, pair{batch, batch, cleanedTo}, []row[pair, bool]{

@@ -10,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
-	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 )
 
@@ -83,10 +82,10 @@ func TestWentOnWithout(t *testing.T) {
 	wentOn := func(c copies) bool {
 		replica := func(node int32, end int64, epochs leaderepoch.History) *Replica {
 			segment := inventory.Segment{End: end}
-			return &Replica{Copy: verdict.Copy{Node: node, Replica: &inventory.Replica{Epochs: epochs, Segments: []inventory.Segment{segment}}}}
+			return &Replica{Node: node, Replica: &inventory.Replica{Epochs: epochs, Segments: []inventory.Segment{segment}}}
 		}
 		own := replica(2, 10, c.ownEpochs)
-		p := Partition{Leadership: Leadership{Eligible: c.eligible}, Replicas: []*Replica{own, replica(c.otherNode, 20, c.otherEpochs)}}
+		p := Partition{Eligible: c.eligible, Replicas: []*Replica{own, replica(c.otherNode, 20, c.otherEpochs)}}
 		return p.wentOnWithout(own)
 	}
 	restored := copies{[]int32{2}, leaderepoch.History{{Epoch: 3}}, leaderepoch.History{{Epoch: 3}, {Epoch: 5, StartOffset: 10}}, 1}

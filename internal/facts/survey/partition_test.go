@@ -32,7 +32,7 @@ func remoteCopy(node int32, picture string) *Replica {
 		}
 		summary.Segments = append(summary.Segments, segment)
 	}
-	return &Replica{Copy: verdict.Copy{Replica: summary, Node: node, Role: verdict.Candidate}}
+	return &Replica{Replica: summary, Node: node, Role: verdict.Candidate}
 }
 
 // partitionOf returns a fully checked partition with one remoteCopy for each picture.

@@ -144,7 +144,7 @@ func TestHowFarAReplicaCountsAsCompacted(t *testing.T) {
 
 func TestWhichBatchesShareARun(t *testing.T) {
 	batch := func(offset int64) batchSummary {
-		return batchSummary{Run: inventory.Run{Span: offsets.Span{First: offset, Last: offset}}}
+		return batchSummary{First: offset, Last: offset}
 	}
 	runsWith := func(middle batchSummary) string {
 		r := remoteCopy(0, "")

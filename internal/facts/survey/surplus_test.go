@@ -14,7 +14,7 @@ import (
 
 func TestWhichMisfitsHaveNoRoomInTheLog(t *testing.T) {
 	const logEnds = -1
-	at := func(first, last int64) misfit { return misfit{Span: offsets.Span{First: first, Last: last}} }
+	at := func(first, last int64) misfit { return misfit{First: first, Last: last} }
 	afterDamage := func(b misfit) misfit {
 		b.afterDamage = true
 		return b
@@ -110,7 +110,7 @@ func TestASurplusOutlastsStartupUnlessAllOfItIsTruncated(t *testing.T) {
 }
 
 func TestBatchesBeforeOffsetZeroHaveNoRoom(t *testing.T) {
-	m := misfits{pending: []misfit{{Span: offsets.Span{First: 2, Last: 3}}}}
+	m := misfits{pending: []misfit{{First: 2, Last: 3}}}
 	m.enclose(offsets.Span{First: -1, Last: -1}, 0)
 	if len(m.withoutRoom) != 1 {
 		t.Errorf("without room are %v", m.withoutRoom)

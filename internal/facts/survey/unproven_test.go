@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
-	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
 
 func TestNeedsEvidence(t *testing.T) {
@@ -57,7 +56,7 @@ func TestTheStrongestEvidenceCounts(t *testing.T) {
 
 func TestIsOtherCopy(t *testing.T) {
 	copyAt := func(path string, node int32, segments int) *Replica {
-		return &Replica{Copy: verdict.Copy{Node: node, Backup: node < 0, Replica: &inventory.Replica{Path: path, Segments: make([]inventory.Segment, segments)}}}
+		return &Replica{Node: node, Backup: node < 0, Replica: &inventory.Replica{Path: path, Segments: make([]inventory.Segment, segments)}}
 	}
 	p := &Partition{Spares: []string{"data/t-0.bak"}}
 	for name, c := range map[string]struct {

@@ -111,7 +111,7 @@ func TestWorkedExample(t *testing.T) {
 	// Scans: 20, 40, 20 (by its entry), 40, 35, 10; comparisons: 2, 2, 2, 1, 2, 2.
 	r := s.Result()
 	want := Simulation{
-		Type: "simulation", Advice: Balanced, Rule: Rule{Interval: 30, SegmentBytes: 90}, Batches: 6, Bytes: 125, Offsets: 6,
+		Type: "simulation", Advice: Balanced, Interval: 30, SegmentBytes: 90, Batches: 6, Bytes: 125, Offsets: 6,
 		Segments: 2, Rolls: 1, Entries: 2, IndexBytes: 16,
 		ScanBytesMean: 165.0 / 6, ScanBytesP99: 40, ScanBytesMax: 40, ScanBatchesMax: 2, EntriesReadMean: 11.0 / 6,
 	}

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -18,10 +17,10 @@ import (
 func TestFileThatGoes(t *testing.T) {
 	for _, live := range []bool{true, false} {
 		path, logs := locktest.Logs(t, live, batchtest.OneRecord(0), batchtest.OneRecord(1))
-		result, err := write(t, t.Context(), path, filepath.Join(t.TempDir(), "report.tar.gz"), Options{}, store.Options{FSOptions: logdir.FSOptions{Reading: func(r io.ReaderAt) io.ReaderAt {
+		result, err := write(t, t.Context(), path, filepath.Join(t.TempDir(), "report.tar.gz"), Options{}, store.Options{Reading: func(r io.ReaderAt) io.ReaderAt {
 			locktest.Remove(t, logs[1])
 			return r
-		}}})
+		}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -195,7 +195,7 @@ func TestTwoClustersAreRefusedInAnyOrder(t *testing.T) {
 	for _, ids := range [][]string{{"a", "b", ""}, {"a", "", "b"}, {"", "a", "b"}} {
 		var sets []*set
 		for _, id := range ids {
-			sets = append(sets, &set{File: &digest.File{Header: digest.Header{ClusterID: id, Dirs: []string{"dir"}}}})
+			sets = append(sets, &set{File: &digest.File{ClusterID: id, Dirs: []string{"dir"}}})
 		}
 		if _, err := match(sets); err == nil {
 			t.Errorf("the clusters %q are compared", ids)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -22,7 +21,7 @@ func TestReplicaThatIsInUse(t *testing.T) {
 	for _, live := range []bool{true, false} {
 		used, logs := locktest.Logs(t, live, batchtest.OneRecord(0), slices.Concat(batchtest.OneRecord(1), batchtest.OneRecord(2)[:50]))
 		reading := func(r io.ReaderAt) io.ReaderAt { return readThen{r, func() { _ = os.Remove(logs[1]) }} }
-		from := storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, used, still)
+		from := storetest.With(t, store.Options{Reading: reading}, used, still)
 		sides := from.Targets()
 		s, err := Replicas(t.Context(), from, sides[0], sides[1], Options{})
 		if live && (err != nil || !s.Equal) || !live && err == nil {

@@ -61,7 +61,7 @@ func restartShares(all []groups.Group) advice.Step {
 	for i := range all {
 		var list stuck
 		for _, o := range all[i].MissingShares() {
-			list = append(list, groups.Continuation{Progress: groups.Progress{Group: all[i].Name, Share: true, Topic: o.Topic, Partition: o.Partition}})
+			list = append(list, groups.Continuation{Group: all[i].Name, Share: true, Topic: o.Topic, Partition: o.Partition})
 		}
 		if list != nil && len(names) < mostGroups {
 			names = append(names, all[i].Name)

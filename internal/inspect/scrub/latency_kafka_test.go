@@ -14,7 +14,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -74,7 +73,7 @@ func BenchmarkProduceBeside(b *testing.B) {
 
 // again verifies a whole log dir once more.
 func again(ctx context.Context, b *testing.B, dir string, rate int64) {
-	s := storetest.With(b, store.Options{FSOptions: logdir.FSOptions{Rate: rate}}, dir)
+	s := storetest.With(b, store.Options{Rate: rate}, dir)
 	_, err := Run(ctx, s, Options{
 		State: b.TempDir(), Every: time.Nanosecond, Bytes: 1 << 40,
 		Verified: func(*Verified) error { return nil }, Findings: func([]finding.Finding) error { return nil }, ReportIfError: func(err error) { b.Error(err) },

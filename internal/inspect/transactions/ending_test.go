@@ -21,7 +21,7 @@ func TestOnlyReplica(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = opened.Close() })
-		s := scan{source: source{store: opened, partition: opened.Targets()[0].Partition}}
+		s := scan{store: opened, partition: opened.Targets()[0].Partition}
 		if got := s.isOnlyReplica(); got != want {
 			t.Errorf("%s: got %t, want %t", path, got, want)
 		}
@@ -47,7 +47,7 @@ func TestTheAdviceForAnOpenTransaction(t *testing.T) {
 		"a commit is only suggested":                  {open: Transaction{Suggested: new(Committed), mayGetCommit: true}, first: "find-hanging", abortsLater: "move the leadership"},
 		"no replica has the commit":                   {open: Transaction{Decided: new(Committed)}, onlyReplica: true, first: "kafsck dump", abortsLater: "abort"},
 	} {
-		r := Report{onlyReplica: c.onlyReplica, scan: &scan{source: source{store: opened, partition: opened.Targets()[0].Partition}}}
+		r := Report{onlyReplica: c.onlyReplica, scan: &scan{store: opened, partition: opened.Targets()[0].Partition}}
 		step := r.stepToEnd(&c.open)
 		if got := step.Instruction + step.Line(); !strings.Contains(got, c.first) {
 			t.Errorf("%s: the first step is %q", name, got)
@@ -68,7 +68,7 @@ func TestABrokerThatMayPredateFindHangingGetsAnAlternative(t *testing.T) {
 		t.Fatal(err)
 	}
 	opened := storetest.Open(t, dir)
-	r := Report{scan: &scan{source: source{store: opened, partition: opened.Targets()[0].Partition}}}
+	r := Report{scan: &scan{store: opened, partition: opened.Targets()[0].Partition}}
 	if got := r.stepToEnd(new(Transaction)).Instruction; !strings.Contains(got, "Before Kafka 3.0") {
 		t.Error(got)
 	}

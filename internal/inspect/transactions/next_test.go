@@ -41,7 +41,7 @@ func TestNextStepForAnArchive(t *testing.T) {
 			want:   "move the leadership of orders-0 to a replica that has the commit marker",
 		},
 	} {
-		c.report.scan = &scan{source: source{partition: partition}}
+		c.report.scan = &scan{partition: partition}
 		if step := c.report.NextStep(true); step.Instruction != c.want || len(step.Commands) > 0 {
 			t.Errorf("%s: got %q with the command %q", c.name, step.Instruction, step.Line())
 		}
@@ -60,7 +60,7 @@ func TestNextStepForReadOnlyFiles(t *testing.T) {
 		"the producer snapshot is wrong": {Summary: Summary{Ghosts: 1}},
 		"a transaction index is wrong":   {Findings: wrongIndex},
 	} {
-		report.scan = &scan{source: source{partition: partition}}
+		report.scan = &scan{partition: partition}
 		step := report.NextStep(false)
 		if !step.ReadOnly || len(step.Commands) > 0 || !strings.Contains(step.Why, why) {
 			t.Errorf("%s: got %+v", why, step)
@@ -72,7 +72,7 @@ func TestAFinishedTransactionComesBeforeOneThatIsMerelyOpen(t *testing.T) {
 	ongoing := &Coordinator{WillEnd: true}
 	finished := &Transaction{Coordinator: ongoing, nameInRepair: &decision.TransactionID{Partition: "orders-0", FirstOffset: 7}}
 	partition := &logdir.Partition{Path: "orders-0", ParsedName: logdir.PartitionDir{Topic: "orders"}}
-	r := Report{OpenList: []*Transaction{{Coordinator: ongoing}, finished}, scan: &scan{source: source{partition: partition, store: new(store.Store)}}}
+	r := Report{OpenList: []*Transaction{{Coordinator: ongoing}, finished}, scan: &scan{partition: partition, store: new(store.Store)}}
 	step := r.NextStep(false)
 	if step.Line() != "kafsck repair --commit orders-0:7" || len(step.More) != 1 || step.More[0].Line() != "kafsck repair --abort orders-0:7" {
 		t.Errorf("got %+v", step)
@@ -97,9 +97,9 @@ func TestNextStepForADamagedLog(t *testing.T) {
 		{"no transaction is open", replicated, nil, "kafsck status --full ", "how to repair the log"},
 	} {
 		opened := storetest.Open(t, c.path)
-		r := Report{OpenList: c.open, scan: &scan{source: source{store: opened, partition: opened.Targets()[0].Partition}}}
-		r.Damaged = true
-		r.Open = int64(len(c.open))
+		r := Report{OpenList: c.open, scan: &scan{store: opened, partition: opened.Targets()[0].Partition},
+			Damaged: true,
+			Open:    int64(len(c.open))}
 		step := r.NextStep(false)
 		if !strings.HasPrefix(step.Line(), c.command) || !strings.Contains(step.Instruction, c.says) {
 			t.Errorf("%s: got %q with the command %q", c.name, step.Instruction, step.Line())

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/stream/ratelimit"
@@ -30,7 +29,7 @@ type told struct {
 // readOne returns the report of one partition. reading may be nil.
 func readOne(t *testing.T, dir string, reading ratelimit.Reading) (r *Report, err error) {
 	t.Helper()
-	for r, err = range Read(t.Context(), storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, dir), true) {
+	for r, err = range Read(t.Context(), storetest.With(t, store.Options{Reading: reading}, dir), true) {
 		break
 	}
 	return r, err

@@ -78,8 +78,8 @@ func TestOneSegmentDisprovesOnlyTheLimitsOfTheBroker(t *testing.T) {
 }
 
 func TestADisproofConfirmsNoAssumption(t *testing.T) {
-	p := Partition{why: shares{}, free: []Proposal{{inherited: true, order: order{rank: rankAssumed}}}}
-	p.RetentionMs = Limit{Source: store.FromTopic}
+	p := Partition{why: shares{}, free: []Proposal{{inherited: true, order: order{rank: rankAssumed}}},
+		RetentionMs: Limit{Source: store.FromTopic}}
 	p.distrustBrokerRetention()
 	if p.RetentionMs.Known || !p.free[0].Disproved || len(p.why) > 0 {
 		t.Errorf("%+v", p)

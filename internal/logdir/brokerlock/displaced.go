@@ -27,7 +27,7 @@ func processesWith(locks []listedLock) (processes lockingProcesses) {
 	for _, lock := range locks {
 		process := byPID[lock.pid]
 		if process == nil {
-			process = &lockingProcess{Process: Process{PID: lock.pid}}
+			process = &lockingProcess{PID: lock.pid}
 			process.lockFiles = sync.OnceValue(process.findLockFiles)
 			process.finder.process = process.Process
 			byPID[lock.pid] = process

@@ -183,9 +183,9 @@ func misreadLogs(r *survey.Replica, lost offsets.Spans) (found []misnamedLog) {
 			continue
 		}
 		if compression := packed.Compression(log.FS(), log.Path); compression != "" {
-			found = append(found, misnamedLog{PossibleCopy: survey.PossibleCopy{Entry: log, Kind: survey.RenamedSegment, Compression: compression}})
+			found = append(found, misnamedLog{Entry: log, Kind: survey.RenamedSegment, Compression: compression})
 		} else if name := rightNameOf(r, &log, lost); name != "" {
-			found = append(found, misnamedLog{PossibleCopy: survey.PossibleCopy{Entry: log, Kind: survey.RenamedSegment}, rightName: name})
+			found = append(found, misnamedLog{Entry: log, Kind: survey.RenamedSegment, rightName: name})
 		}
 	}
 	return found

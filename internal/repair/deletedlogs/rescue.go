@@ -121,7 +121,7 @@ func (r *rescue) openDeleted() error {
 		}
 		switch s, err := openSource(deleted); {
 		case err == nil:
-			log := &followedLog{Log: Log{Place: givenPlace}, source: s, logDir: logDir, wasNewest: r.open.NextBaseOffset(deleted) < 0}
+			log := &followedLog{Place: givenPlace, source: s, logDir: logDir, wasNewest: r.open.NextBaseOffset(deleted) < 0}
 			r.logs = append(r.logs, log)
 			r.byDescriptor[deleted.Descriptor] = log
 		case !logdir.IsGone(err):

@@ -67,7 +67,7 @@ func TestTheRescueFindsTheDamageThatAWalkFinds(t *testing.T) {
 		}
 		content[positions[seed%4]+random.IntN(20)] ^= 1 << random.IntN(8) // in the offset, the length, the epoch, the magic or the checksum
 		walk := logcheck.NewWalk(t.Context(), logcheck.Log{
-			Segment: logcheck.Segment{Base: 100, Next: -1}, Reader: bytes.NewReader(content), Size: int64(len(content)),
+			Base: 100, Next: -1, Reader: bytes.NewReader(content), Size: int64(len(content)),
 		})
 		seen, err := walk.Finish(walk.Steps())
 		check(t, err)

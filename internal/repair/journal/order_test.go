@@ -19,7 +19,7 @@ func TestTheIndexOfAShrinkingLogIsOnlyEmptiedIfStartupWouldUseIt(t *testing.T) {
 	} {
 		shrink := func(extension string) step {
 			return step{
-				location:  location{Name: "t-0/00000000000000000000" + extension},
+				Name:      "t-0/00000000000000000000" + extension,
 				Before:    place.Tree{{Name: ".", Size: 16}},
 				After:     place.Tree{{Name: ".", Size: 8}},
 				recovered: c.recovered,

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/verdicttest"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
@@ -81,7 +80,7 @@ func TestASegmentOnlyBeginsEarlierIfItsIndexesCanStoreItsOffsets(t *testing.T) {
 		math.MaxInt32 + 1: math.MaxInt32 + 1,
 	} {
 		b := boundaries{written: make(map[int64]bool)}
-		s := Segment{Base: offset, Pieces: []Piece{{Span: offsets.Span{First: offset, Last: offset}}}}
+		s := Segment{Base: offset, Pieces: []Piece{{First: offset, Last: offset}}}
 		if got := b.extendBack(s, 0).Base; got != wantBase {
 			t.Errorf("the segment with offset %d begins at %d, want %d", offset, got, wantBase)
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
@@ -62,7 +61,7 @@ func Survey(c *drawn.Cluster, prefer ...string) (*survey.Cluster, *survey.Partit
 
 // Holding returns one copy with the offsets from first up to end, all in epoch 1.
 func Holding(first, end int64) []*verdict.Copy {
-	run := inventory.Run{Span: offsets.Span{First: first, Last: end - 1}, Epoch: 1}
+	run := inventory.Run{First: first, Last: end - 1, Epoch: 1}
 	return []*verdict.Copy{{DivergesAt: leaderepoch.NoLimit, Replica: &inventory.Replica{
 		Segments: []inventory.Segment{{Base: first, End: end, Runs: []inventory.Run{run}}},
 		Epochs:   leaderepoch.History{{Epoch: 1, StartOffset: first}},

@@ -21,7 +21,7 @@ func TestWhichBatchShowsThatTheResultHasTheLaterVersion(t *testing.T) {
 	} {
 		var finder seriesFinder
 		for _, span := range slices.Concat(earlier, c.later) {
-			b := &batch{Batch: new(recordbatch.Batch), extent: extent{first: span[0], last: span[1]}}
+			b := &batch{Batch: new(recordbatch.Batch), first: span[0], last: span[1]}
 			if span == damage {
 				b = damageIn(0)
 			}

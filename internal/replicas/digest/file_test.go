@@ -82,7 +82,7 @@ func TestFile(t *testing.T) {
 
 func TestOverwrittenBytesAreReportedAsDamage(t *testing.T) {
 	var out bytes.Buffer
-	partitions := []*Partition{{Name: Name{Topic: "orders"}}, {Name: Name{Topic: "payments"}}}
+	partitions := []*Partition{{Topic: "orders"}, {Topic: "payments"}}
 	if err := Write(&out, &Header{ClusterID: "cluster"}, partitions); err != nil {
 		t.Fatal(err)
 	}

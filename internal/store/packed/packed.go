@@ -95,7 +95,7 @@ func Open(ctx context.Context, fsys *logdir.FS, name string, stdin io.Reader, qu
 	if err != nil {
 		return nil, err
 	}
-	u := &unpacker{Unpacked: &Unpacked{scratch: scratch}, meter: meter{ctx: ctx, quota: quota}, buffer: make([]byte, 64<<10)}
+	u := &unpacker{Unpacked: &Unpacked{scratch: scratch}, ctx: ctx, quota: quota, buffer: make([]byte, 64<<10)}
 	err = u.open(fsys, name, stdin)
 	if err == nil {
 		u.Bytes = u.data

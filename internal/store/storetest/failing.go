@@ -20,7 +20,7 @@ func WithFailingFile(t testing.TB, failing string, paths ...string) *store.Store
 		}
 		return f, size, err
 	}
-	return With(t, store.Options{FSOptions: logdir.FSOptions{Open: open}}, paths...)
+	return With(t, store.Options{Open: open}, paths...)
 }
 
 type failingFile struct{ *readonly.File }

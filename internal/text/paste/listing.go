@@ -93,7 +93,7 @@ func parseRow(l line) (position int64, row []byte, err error) {
 	rest, _, _ = strings.Cut(strings.TrimLeft(rest, " "), beforeCharacters)
 	rest, _, _ = strings.Cut(rest, "|")
 	rest, _, _ = strings.Cut(rest, ">")
-	for _, word := range strings.Fields(rest) {
+	for word := range strings.FieldsSeq(rest) {
 		if row, err = hex.AppendDecode(row, []byte(word)); err != nil {
 			return 0, nil, l.errorf("has %.20q where bytes in hex should be", word)
 		}

@@ -23,7 +23,7 @@ type checkpoint struct {
 // footer last. Damage isn't returned as an error: it is reported as a finding and clears intact, so that the replay of
 // the metadata log won't start from this checkpoint.
 func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint, error) {
-	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.ParsedName.Epoch, Timestamp: -1}, intact: true}
+	c := checkpoint{File: entry.Path, Epoch: entry.ParsedName.Epoch, Timestamp: -1, intact: true}
 	if entry.ParsedName.Kind == logdir.KindKRaftCheckpoint {
 		c.EndOffset = entry.ParsedName.BaseOffset
 	}
@@ -58,7 +58,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 			footers++
 		}
 	}
-	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: topiclog.All, Visitor: topiclog.Visitor{
+	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: topiclog.All,
 		Finding: reportDamage,
 		Batch: func(b *recordbatch.Batch) {
 			if c.Epoch >= 0 && b.PartitionLeaderEpoch != c.Epoch { // the name bootstrap.checkpoint has no epoch
@@ -75,7 +75,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 				c.Timestamp = t
 			}
 		},
-	}}
+	}
 	err := reader.Read(ctx, l.view, []logdir.Entry{entry})
 	if err == nil && footers == 0 {
 		malformed(entry.Size, "the footer is missing")

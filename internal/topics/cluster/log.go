@@ -120,7 +120,7 @@ func (p *logReplay) applyLastElection(ctx context.Context, logs []logdir.Entry) 
 		return nil
 	}
 	at := epochs[len(epochs)-1].StartOffset
-	reader := topiclog.Reader{Topic: topics.ClusterMetadata, From: at, Last: at, Visitor: topiclog.Visitor{Control: p.control}}
+	reader := topiclog.Reader{Topic: topics.ClusterMetadata, From: at, Last: at, Control: p.control}
 	return reader.Read(ctx, p.view, logs)
 }
 

@@ -26,7 +26,7 @@ func (s *Schema) ReadInto(to *Buffer, b []byte, version int16) (int, error) {
 }
 
 func (s *Schema) read(m *Message, b []byte, version int16, items []Value, nested []Nested) (int, error) {
-	d := decoder{reader: reader{buf: b}, version: version, flexible: s.Flexible.Has(version), lastVersion: int16(s.Valid.End - 1), items: items, nested: nested}
+	d := decoder{buf: b, version: version, flexible: s.Flexible.Has(version), lastVersion: int16(s.Valid.End - 1), items: items, nested: nested}
 	m.Schema, m.Version = s, version
 	d.object(&m.Value, s.Fields)
 	if d.err != nil {

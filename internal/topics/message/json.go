@@ -3,6 +3,7 @@ package message
 import (
 	"encoding/base64"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/text/javatext"
@@ -143,10 +144,8 @@ func appendFloat(dst []byte, x float64) []byte {
 	if a := math.Abs(x); a == 0 || a >= 1e-3 && a < 1e7 {
 		start := len(dst)
 		dst = strconv.AppendFloat(dst, x, 'f', -1, 64)
-		for _, c := range dst[start:] {
-			if c == '.' {
-				return dst
-			}
+		if slices.Contains(dst[start:], '.') {
+			return dst
 		}
 		return append(dst, '.', '0')
 	}

@@ -39,13 +39,13 @@ func readDecisions(ctx context.Context, targets []*logdir.Target, isWanted func(
 			prepared := state.preparedEnd(latest[state.ProducerID])
 			latest[state.ProducerID] = &state
 			if prepared != nil {
-				visit(decision{prepared: prepared, gaplessSince: gaplessSince, Completion: Completion{
+				visit(decision{prepared: prepared, gaplessSince: gaplessSince,
 					Path:         log.Source.Path,
 					Timestamp:    r.Timestamp,
 					Committed:    prepared.State == "PrepareCommit",
 					ByEpoch:      prepared.ownsEpoch,
 					OnlyPrepared: prepared == &state,
-				}})
+				})
 			}
 		}})
 	}

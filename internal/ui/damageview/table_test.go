@@ -63,9 +63,9 @@ func TestEveryCodeHasAShortName(t *testing.T) {
 }
 
 func TestATotalIsOneFigure(t *testing.T) {
-	three := status.Figure{RecordCount: facts.RecordCount{Records: 3}}
-	maybeSome := status.Figure{RecordCount: facts.RecordCount{Bounds: atLeast}, IsPossible: true}
-	maybeFive := status.Figure{RecordCount: facts.RecordCount{Records: 5}, IsPossible: true}
+	three := status.Figure{Records: 3}
+	maybeSome := status.Figure{Bounds: atLeast, IsPossible: true}
+	maybeFive := status.Figure{Records: 5, IsPossible: true}
 	for _, c := range []struct {
 		column status.Total
 		want   string

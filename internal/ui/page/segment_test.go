@@ -215,7 +215,7 @@ func TestLargeLogMakesSmallPage(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	s := &Segment{File: strings.Repeat("long/", 200) + "00000000000000000000.log", Size: 1 << 30}
 	for _, interval := range sliderIntervals(s.Size, 4096) {
-		s.Stops = append(s.Stops, simulate.Simulation{Rule: simulate.Rule{Interval: interval}, Entries: 1 << 40, ScanBytesMean: 1e9 / 3})
+		s.Stops = append(s.Stops, simulate.Simulation{Interval: interval, Entries: 1 << 40, ScanBytesMean: 1e9 / 3})
 	}
 	position, offset := int64(0), int64(0)
 	var index []batchtest.IndexEntry

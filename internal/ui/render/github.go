@@ -22,7 +22,7 @@ type GitHub struct {
 
 // NewGitHub returns a GitHub that writes to w.
 func NewGitHub(w io.Writer, outcomeOf OutcomeOf) *GitHub {
-	return &GitHub{lines: lines{w: w}, outcomeOf: outcomeOf}
+	return &GitHub{w: w, outcomeOf: outcomeOf}
 }
 
 // Finding writes an annotation. A finding that fails the check is an error, and one that is already

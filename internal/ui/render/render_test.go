@@ -12,7 +12,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 // hostile are names and texts that have broken other tools' output.
@@ -64,7 +63,7 @@ func all(t *testing.T, fails OutcomeOf, findings []*finding.Finding) (junit, sar
 		if err := r.EndUnit("orders-0", nil); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.Close(Result{Outcome: outcome.Damage, Summary: sanity.Summary{Files: 12, Errors: 1}}); err != nil {
+		if err := r.Close(Result{Outcome: outcome.Damage, Files: 12, Errors: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 func screenWithLosses(partitions int, next status.Advice) string {
-	screen := &status.Screen{Object: status.Object{State: status.Damaged, Start: facts.Later, Full: true, LastWrite: -1, Unseen: []int32{2}}}
+	screen := &status.Screen{State: status.Damaged, Start: facts.Later, Full: true, LastWrite: -1, Unseen: []int32{2}}
 	screen.Expiring.Partitions = 3
 	for i := range partitions {
 		loss := impact.Impact{Outcome: impact.Loses, Records: int64(100 - i)}
@@ -56,11 +56,11 @@ func TestTheAdviceAndTheEmptyLinesGoBeforeARowWithALoss(t *testing.T) {
 }
 
 func TestAnUnverifiedFindingIsToldExactlyOnce(t *testing.T) {
-	v := statusView{Screen: &status.Screen{Object: status.Object{Unverified: []status.FindingObject{
+	v := statusView{Screen: &status.Screen{Unverified: []status.FindingObject{
 		{Code: finding.DiskFull, Message: "the answer names it", IsNamed: true},
 		{Code: finding.LogDirUnformatted, Message: "nothing else does"},
 		{Code: finding.LogDirUnformatted, Message: "another of its kind"},
-	}}}}
+	}}}
 	if got := v.untoldDoubts(); !slices.Equal(got, []string{"nothing else does"}) {
 		t.Errorf("got %q", got)
 	}

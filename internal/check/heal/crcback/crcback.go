@@ -3,7 +3,10 @@
 // fragments belong to one batch, or which bit of a batch is wrong.
 package crcback
 
-import "hash/crc32"
+import (
+	"hash/crc32"
+	"slices"
+)
 
 // Table reverses a CRC-32 of hash/crc32.
 type Table struct {
@@ -27,8 +30,8 @@ func New(t *crc32.Table) *Table {
 //	crc32.Update(t.Before(crc, p), table, p) == crc
 func (t *Table) Before(crc uint32, p []byte) uint32 {
 	state := ^crc
-	for i := len(p) - 1; i >= 0; i-- {
-		state = t.Step(state) ^ uint32(p[i])
+	for _, b := range slices.Backward(p) {
+		state = t.Step(state) ^ uint32(b)
 	}
 	return ^state
 }
