@@ -38,6 +38,39 @@ func TestAReplayIgnoresALossAfterItsMoment(t *testing.T) {
 	}
 }
 
+func TestAReplayReportsAnEmptiedLogAtItsMoment(t *testing.T) {
+	for _, r := range replays {
+		for lost := range 2 {
+			h := drawMishap(t, seedOf("nothing", "stopped"), r.topic, &r.record)
+			base := h.bases[lost]
+			batches := h.batches[base]
+			cutLog(h.victim, base, len(batches), 0)
+			last := batches[len(batches)-1]
+			for _, moment := range []string{fmt.Sprint(base), fmt.Sprint(last.BaseOffset), time.UnixMilli(last.MaxTimestamp).UTC().Format(time.RFC3339Nano)} {
+				if exit, said := exitAndOutput(t, r.mode.line+" --at "+moment, h.partition); exit != 3 {
+					t.Errorf("%s --at %s exits with %d, although the log at %d is emptied:\n%s", r.mode.line, moment, exit, base, said)
+				}
+			}
+		}
+	}
+}
+
+func TestOffsetsBeforeTheFirstLogAreLostUnlessRetentionTookThem(t *testing.T) {
+	r := replays[0]
+	for removed, isLoss := range map[string]bool{".log": true, ".*": false} {
+		h := drawMishap(t, seedOf("nothing", "stopped"), r.topic, &r.record)
+		removeMatching(t, h.partition, batchtest.FileName(h.bases[0], removed))
+		if !isLoss {
+			must(t, os.RemoveAll(filepath.Join(h.partition, "leader-epoch-checkpoint")))
+		}
+		for _, line := range []string{"dump --offset", "dump --to-offset", "groups --at"} {
+			if exit, said := exitAndOutput(t, fmt.Sprint(line, " ", h.bases[1]-1), h.partition); (exit == 3) != isLoss {
+				t.Errorf("%s exits with %d without the first %s:\n%s", line, exit, removed, said)
+			}
+		}
+	}
+}
+
 func TestAReplayNeedsOneReplicaOfAPartition(t *testing.T) {
 	r := replays[0]
 	intact := filepath.Dir(drawMishap(t, seedOf("nothing", "stopped"), r.topic, &r.record).partition)

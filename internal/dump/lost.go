@@ -28,6 +28,13 @@ func (r *run) noteMissingBeside(log *logdir.Entry, end int64) {
 	}
 }
 
+// noteMissingBeforeLogs remembers what is missing of wanted offsets that end before the first log, so that no log is read.
+func (r *run) noteMissingBeforeLogs(v *logdir.View, isChosen func(logdir.Entry) bool) {
+	if logs := v.Logs(); len(logs) > 0 && logs[0].ParsedName.BaseOffset > r.ToOffset && isChosen(logs[0]) {
+		r.noteMissingBeside(&logs[0], logs[0].ParsedName.BaseOffset)
+	}
+}
+
 // reportLosses reports the records that the dump would have shown if they hadn't been lost, and the gaps that leave this in doubt.
 func (r *run) reportLosses(missing []finding.Finding) {
 	for _, f := range missing {

@@ -61,13 +61,13 @@ type Checkpoint struct {
 // including the offset last, or everything with topiclog.All. It calls finding for
 // damage. If something can't be read, it returns the rest together with the error.
 func Read(ctx context.Context, target *logdir.Target, last int64, finding func(finding.Finding)) (*Result, error) {
-	return (&loader{last: last, finding: finding}).read(ctx, target)
+	return (&loader{last: last, reach: last, finding: finding}).read(ctx, target)
 }
 
 // Newest is like Read, but reads only what a starting node replays: the newest intact
 // checkpoint and the log after it. Older damage is not found.
 func Newest(ctx context.Context, p *logdir.Partition, finding func(finding.Finding)) (*Result, error) {
-	return (&loader{last: topiclog.All, finding: finding, startupOnly: true}).read(ctx, &logdir.Target{Path: p.Path, Partition: p})
+	return (&loader{last: topiclog.All, reach: topiclog.All, finding: finding, startupOnly: true}).read(ctx, &logdir.Target{Path: p.Path, Partition: p})
 }
 
 func (l *loader) read(ctx context.Context, target *logdir.Target) (*Result, error) {
@@ -118,6 +118,7 @@ func stateFile[T any](l *loader, code finding.Code, file logdir.Parsed[T]) error
 // loader reads a metadata log.
 type loader struct {
 	last        int64             // the last offset to replay
+	reach       int64             // the last offset that may belong to the moment; beyond last if a gap hides the times
 	assessor    logcheck.Assessor // nil leaves the findings unrated
 	moment      typed.Moment      // up to which the assessor's findings count
 	finding     func(finding.Finding)
@@ -131,6 +132,7 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 	var errs []error
 	var intact []Checkpoint
 	var newest *checkpoint // the newest intact one; no other image is needed
+	var next *Checkpoint   // the oldest intact one that is too new
 	for _, entry := range slices.Backward(source.Checkpoints) {
 		// Older checkpoints are only read to report their damage.
 		if l.startupOnly && newest != nil {
@@ -140,9 +142,13 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if err != nil {
+		switch {
+		case err != nil:
 			errs = append(errs, err)
-		} else if c.intact && c.EndOffset-1 <= l.last {
+		case !c.intact:
+		case c.EndOffset-1 > l.last:
+			next = new(c.Checkpoint)
+		default:
 			intact = append(intact, c.Checkpoint)
 			newest = cmp.Or(newest, &c)
 		}
@@ -168,6 +174,10 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 				l.result.BrokerConfigs[resource] = maps.Clone(values)
 			}
 		}
+	}
+	// An older checkpoint that couldn't be read may have shown the moment.
+	if err := l.checkRetention(source, log.from, next); err != nil && len(errs) == 0 {
+		return err
 	}
 	// A checkpoint doesn't name the quorum's leader, so look for the last election among the batches that are skipped.
 	if l.startupOnly {

@@ -50,7 +50,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		p.flushGap()
 		p.finding(f)
 	}
-	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.last, Visitor: topiclog.Visitor{
+	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.reach, Visitor: topiclog.Visitor{
 		File: func(e logdir.Entry) { p.log, p.readTo = e, 0 }, Batch: p.batch,
 		Finding: func(f finding.Finding) {
 			p.damaged = true
@@ -104,11 +104,17 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 // reportGapAtMoment reports the gap in which a replay up to a moment has ended. It sees no batch after that gap, so only
 // the name of the next log shows it.
 func (p *logReplay) reportGapAtMoment() {
-	if p.assessor == nil || p.first < 0 || p.readTo < p.log.Size || p.next > p.moment.Offset {
+	base := p.log.ParsedName.BaseOffset
+	end := p.next
+	if p.first < 0 { // only empty logs so far
+		end = base
+	}
+	firstNeeded := max(end, p.from)
+	if p.assessor == nil || p.readTo < p.log.Size || firstNeeded > p.reach {
 		return
 	}
-	if next := p.view.Loaded().NextBaseOffset(p.log.ParsedName.BaseOffset); next > max(p.next, p.from) {
-		p.reportGap(p.log.Path, p.readTo, p.next, next)
+	if next := p.view.Loaded().NextBaseOffset(base); next > firstNeeded {
+		p.reportGap(p.log.Path, p.readTo, end, next)
 	}
 }
 

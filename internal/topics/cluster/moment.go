@@ -14,13 +14,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// ErrTooEarly means that the metadata log has no record at or before the requested time.
-var ErrTooEarly = errors.New("the metadata log begins after that time")
+// ErrTooEarly means that the metadata log begins too late to show the requested moment.
+var ErrTooEarly = errors.New("the metadata log begins after that moment")
 
 // ReadAt replays the KRaft metadata log in target up to an offset or a time, and calls finding for the damage and the
 // losses, as assessed by a. If the log is missing because the broker uses ZooKeeper, the error says so.
 func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, a logcheck.Assessor, finding func(finding.Finding)) (*Result, error) {
-	l := &loader{last: at.Offset, assessor: a, moment: at, finding: finding}
+	l := &loader{last: at.Offset, reach: at.Offset, assessor: a, moment: at, finding: finding}
 	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
 	switch {
 	// Only with ZooKeeper does meta.properties have a broker.id. With KRaft it has a node.id.
@@ -30,26 +30,43 @@ func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, a logch
 	case err != nil:
 		return nil, err
 	default:
-		if l.last, err = offsetAt(ctx, &sources[0], at.Time); err != nil {
+		if err = l.endAtTime(ctx, &sources[0]); err != nil {
 			return nil, err
 		}
 	}
-	return l.read(ctx, target)
+	result, err := l.read(ctx, target) // also if no batch is old enough, because a loss may be the reason
+	if err == nil && l.last < 0 {
+		return nil, fmt.Errorf("%s: %w", result.Path, ErrTooEarly)
+	}
+	return result, err
 }
 
-// offsetAt returns the last offset before the first batch that is newer than a time.
-func offsetAt(ctx context.Context, source *topiclog.Source, time int64) (last int64, err error) {
-	last, passed := -1, false
-	_, err = topiclog.Replay(ctx, []topiclog.Log{{Topic: topics.ClusterMetadata, Source: *source}}, topiclog.All, topiclog.Visitor{
+// endAtTime makes the replay end before the first batch that is newer than the loader's moment.
+func (l *loader) endAtTime(ctx context.Context, source *topiclog.Source) error {
+	l.last, l.reach = -1, topiclog.All
+	visitor := topiclog.Visitor{
 		Batch: func(b *recordbatch.Batch) {
-			passed = passed || b.MaxTimestamp > time
-			if !passed {
-				last = b.LastOffset()
+			switch {
+			case l.reach != topiclog.All: // the moment has passed
+			case b.MaxTimestamp > l.moment.Time:
+				l.reach = max(l.last, b.BaseOffset()-1)
+			default:
+				l.last = b.LastOffset()
 			}
 		},
-	})
-	if err == nil && last < 0 {
-		err = fmt.Errorf("%s: %w", source.Path, ErrTooEarly)
 	}
-	return last, err
+	_, err := topiclog.Replay(ctx, []topiclog.Log{{Topic: topics.ClusterMetadata, Source: *source}}, topiclog.All, visitor)
+	return err
+}
+
+// checkRetention returns ErrTooEarly if the replay needs offsets that the node has deleted because a later checkpoint covers
+// them. That is no damage. from is the first offset to replay, and next the oldest intact checkpoint after the moment, or nil.
+func (l *loader) checkRetention(source *topiclog.Source, from int64, next *Checkpoint) error {
+	if l.assessor == nil || next == nil || len(source.Logs) == 0 || from > l.reach {
+		return nil
+	}
+	if logStart := source.Logs[0].ParsedName.BaseOffset; from < logStart && logStart <= next.EndOffset {
+		return fmt.Errorf("%s: %w (its next checkpoint shows offset %d)", source.Path, ErrTooEarly, next.EndOffset-1)
+	}
+	return nil
 }

@@ -74,7 +74,7 @@ type Reader struct {
 // be read; damage is reported as findings. In both cases the following data is
 // still read, except for the other records of a batch whose checksum is wrong.
 func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) error {
-	logs = slices.DeleteFunc(slices.Clone(logs), func(e logdir.Entry) bool { return e.ParsedName.BaseOffset > r.Last })
+	logs, isBeforeLogs := r.logsToScan(logs)
 	if len(logs) == 0 {
 		return nil
 	}
@@ -89,8 +89,9 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 			r.File(*log)
 		}
 	}
-	// If a single offset is wanted, OnlyFrom lets the scan stop after the batch that has it.
-	options := logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last, Begin: begin}
+	// If a single offset is wanted, OnlyFrom lets the scan stop after the batch that has it. An assessor has to see the
+	// end of the log instead, in case no batch has it.
+	options := logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last && r.assessor == nil, Begin: begin}
 	mayBeCompacted := func() bool { return r.Topic != topics.ClusterMetadata }
 	scan := logcheck.Scan
 	if r.assessor != nil {
@@ -103,6 +104,9 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 		}
 		if err != nil {
 			errs = append(errs, err)
+		}
+		if isBeforeLogs && (step.Finding == nil || !step.Finding.Code.IsLack()) {
+			break
 		}
 		switch f := step.Finding; {
 		case f == nil:
@@ -131,6 +135,16 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// logsToScan returns the logs that begin no later than r.Last. If there are none, an assessor still gets the first one,
+// because the wanted offsets may be lost before it. isBeforeLogs then says that its content doesn't count.
+func (r *Reader) logsToScan(all []logdir.Entry) (logs []logdir.Entry, isBeforeLogs bool) {
+	logs = slices.DeleteFunc(slices.Clone(all), func(e logdir.Entry) bool { return e.ParsedName.BaseOffset > r.Last })
+	if len(logs) == 0 && len(all) > 0 && r.assessor != nil {
+		return all[:1], true
+	}
+	return logs, false
 }
 
 // Take passes on the records of the intact batches in a chunk that the caller has read from a file. It doesn't check

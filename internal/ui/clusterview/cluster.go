@@ -19,7 +19,7 @@ import (
 // Cluster prints the metadata of a cluster as far as it could be read. result may be nil.
 func Cluster(p *ui.Printer, result *cluster.Result, err error) {
 	if errors.Is(err, cluster.ErrTooEarly) {
-		p.ComplainOfReplay(outcome.NotFound, fmt.Errorf("%w; give a later time, or leave out --at to see the newest metadata", err))
+		p.ComplainOfReplay(outcome.NotFound, fmt.Errorf("%w; give a later one, or leave out --at to see the newest metadata", err))
 		return
 	}
 	p.ReportIfError(err)
