@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 )
 
 // This is the law about several faults: every command begins with the same one, and says that it has the same effect.
@@ -79,6 +80,76 @@ func TestEveryCommandBeginsWithTheWorstFault(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// withBadCheckpoint returns a log dir at which startup fails, and which a repair fixes without a decision.
+func withBadCheckpoint(t *testing.T) (logDir string) {
+	logDir = cleanBroker(t)
+	must(t, os.WriteFile(filepath.Join(logDir, "cleaner-offset-checkpoint"), []byte("x"), 0o644))
+	return logDir
+}
+
+// mustSayInOrder runs a command, and checks where its output first has each of some texts.
+func mustSayInOrder(t *testing.T, command, logDir string, texts ...string) {
+	t.Helper()
+	_, said := exitAndOutput(t, command, logDir)
+	said = strings.ReplaceAll(said, logDir+string(filepath.Separator), "")
+	previous := -1
+	for _, want := range texts {
+		at := strings.Index(said, want)
+		if at <= previous {
+			t.Errorf("%s: %q is missing, or comes too early:\n%s", command, want, said)
+			return
+		}
+		previous = at
+	}
+}
+
+func TestAMisnamedLogIsNamedAndFollowsTheRepairOfTheHeadline(t *testing.T) {
+	t.Parallel()
+	logDir := withBadCheckpoint(t)
+	log := filepath.Join(logDir, "many-0", "00000000000000000900.log")
+	must(t, os.Rename(log, log+".bak"))
+	mustSayInOrder(t, "status", logDir, "startup would fail at cleaner-offset-checkpoint", "doesn't fix many-0", "900.log.bak", "next: kafsck repair --apply")
+	mustSayInOrder(t, "repair", logDir, "recommendation: apply the plan, and then rename the segment", "next: kafsck repair --apply")
+
+	exitAndOutput(t, "repair --apply --keep-in "+newPath, logDir)
+	mustSayInOrder(t, "status", logDir, "900.log.bak", "next: rename")
+	must(t, os.Rename(log+".bak", log))
+	if exit, said := exitAndOutput(t, "status", logDir); exit != 0 {
+		t.Errorf("the steps haven't helped:\n%s", said)
+	}
+}
+
+func TestADeletedLogComesBeforeAFaultThatOnlyStopsTheNextStartup(t *testing.T) {
+	t.Parallel()
+	logDir := withBadCheckpoint(t)
+	log := filepath.Join(logDir, "many-0", "00000000000000000900.log")
+	locktest.Hold(t, logDir, log)
+	must(t, os.Remove(log))
+	for _, command := range []string{"status", "repair", "sanity-check"} {
+		mustSayInOrder(t, command, logDir, "many-0", "cleaner-offset-checkpoint", "next: kafsck repair --rescue")
+	}
+	if _, said := exitAndOutput(t, "repair", logDir); !strings.Contains(said, " of many-0") {
+		t.Errorf("the rescue doesn't name the partition:\n%s", said)
+	}
+}
+
+func TestAnUnusableMetaPropertiesComesFirstAndSaysWhatItHides(t *testing.T) {
+	t.Parallel()
+	logDir := withBadCheckpoint(t)
+	meta := filepath.Join(logDir, "meta.properties")
+	content, err := os.ReadFile(meta)
+	must(t, err, os.Truncate(meta, 0), os.RemoveAll(filepath.Join(logDir, "codec-none-0")))
+	mustSayInOrder(t, "status", logDir, "fail at meta.properties", "cleaner-offset-checkpoint", "whether partitions are missing", "next: correct meta.properties")
+	mustSayInOrder(t, "status --json", logDir, "nothing shows which partitions belong there")
+	mustSayInOrder(t, "repair", logDir, "meta.properties", "cleaner-offset-checkpoint", "can't fix meta.properties", "next: correct meta.properties")
+	mustSayInOrder(t, "sanity-check", logDir, "meta.properties", "cleaner-offset-checkpoint")
+
+	must(t, os.WriteFile(meta, content, 0o644))
+	if _, said := exitAndOutput(t, "status", logDir); !strings.Contains(said, "codec-none-0") || strings.Contains(said, "whether partitions") {
+		t.Errorf("the missing partition is still hidden:\n%s", said)
 	}
 }
 

@@ -41,6 +41,23 @@ type Advice struct {
 	GivesUp Losses
 	// LeavesMissing are the missing records that the advised repair doesn't deal with.
 	LeavesMissing Losses
+	// LeavesMisnamed are the files that may have further missing records, and that the operator must restore after that repair.
+	LeavesMisnamed []MisnamedLog
+}
+
+// MisnamedLog is a compressed, renamed or misplaced file that may have the missing records of a partition.
+type MisnamedLog struct{ Partition, Name string }
+
+// misnamedLogs returns one file for each partition that has any.
+func (s *Report) misnamedLogs() (logs []MisnamedLog) {
+	isListed := make(map[string]bool)
+	for _, p := range s.Problems {
+		if mayBeInOtherFile(p) && !isListed[p.Partition] {
+			logs = append(logs, MisnamedLog{p.Partition, p.WaitsFor.MisnamedLog})
+			isListed[p.Partition] = true
+		}
+	}
+	return logs
 }
 
 // Advice returns what the operator should do next.
@@ -63,6 +80,7 @@ func (s *Report) Advice(commands Commands) Advice {
 	}
 	if a.isPlainRepair() {
 		a.LeavesMissing = missing
+		a.LeavesMisnamed = s.misnamedLogs()
 	}
 	if d := s.lostLogStarts; d != nil && a.Question == nil {
 		a.LogStarts, a.WithoutList = d.LogStarts, a.Step

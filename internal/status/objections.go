@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
 )
 
 // The reason of an objection may become the "start?" line of the output, and people act on that line alone. So no
@@ -80,9 +81,18 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, leavesOpen(finding.NeedsCompleteLogs, "this copy lacks the newest records; to start from it, unpack it and check it again"))
 	}
 	if s.allRunning() {
-		all = append(all, &objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()})
+		all = append(all, s.objectionOfRunning())
 	}
 	return all
+}
+
+func (s *Report) objectionOfRunning() *objection {
+	return &objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()}
+}
+
+// isAboutLoss reports whether the objection is about records that a deleted log may have.
+func (o *objection) isAboutLoss() bool {
+	return o.problem != nil && triage.IsAboutLoss(o.problem.Finding)
 }
 
 // explainDeletions gives the objections about several -delete directories one reason, which counts them.
@@ -150,6 +160,11 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	if p.Refutation != "" && precondition != finding.NeedsCompleteLogs {
 		all = append(all, &objection{Precondition: finding.NeedsCompleteLogs, Refutes: true, Reason: reason, problem: p})
 	}
+	if hidesMissingPartitions(p) {
+		unknown := leavesOpen(finding.NeedsAllPartitions, "without the ids in "+p.Path+", nothing shows which partitions belong there")
+		unknown.problem = p
+		all = append(all, unknown)
+	}
 	// A replica lacks records if startup truncates its log or the log is damaged, so it must not become the leader.
 	// That is a second precondition, which the same problem leaves open.
 	isShort := p.TruncatedAtStartup || p.Code.Class().HarmsLog()
@@ -159,6 +174,16 @@ func objectionsOf(p *repair.Remedy) []*objection {
 		all = append(all, mayLead)
 	}
 	return all
+}
+
+// hidesMissingPartitions reports whether a problem has switched off the search for missing partitions. That search looks up the
+// node's id in the cluster's metadata. With ZooKeeper, or beside a running broker, it uses the checkpoints instead.
+func hidesMissingPartitions(p *repair.Remedy) bool {
+	if p.Code != finding.MetaPropertiesMalformed || !p.FailsStartup || p.LogDir == nil {
+		return false
+	}
+	files := p.LogDir.Evidence
+	return files.NodeID() < 0 && files.Broker.Mode != evidence.ZooKeeper && !files.BrokerRunning
 }
 
 func mayBeDeletedOnPurpose(p *repair.Remedy) bool {

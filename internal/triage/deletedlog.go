@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 )
 
 // ForDeletedLog returns the step for a running broker that lacks a .log, or the zero Step. It comes before any advice
@@ -28,7 +29,7 @@ func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Fi
 		return step
 	}
 	for _, f := range findings {
-		if !isAboutLoss(f) {
+		if !IsAboutLoss(f) {
 			continue
 		}
 		p, logDir := partitionAndLogDir(s, f.File)
@@ -38,9 +39,9 @@ func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Fi
 			step = because("the files may only be missing from the archive. But if somebody has deleted a .log, stopping the broker destroys its last copy",
 				advice.Do("keep the broker running, and check its own files"))
 		case !logDir.Locked(): // an archive shows neither what is open, nor where the log dir is
-			return rescueUnseenLogs(advice.Placeholder("LOGDIR"))
+			return rescueUnseenLogs(advice.Placeholder("LOGDIR"), p)
 		case !logDir.OpenLogs().Known || len(logDir.OpenLogs().Deleted) > 0:
-			return rescueUnseenLogs(advice.Path(logDir.Path))
+			return rescueUnseenLogs(advice.Path(logDir.Path), p)
 		case !step.IsZero():
 		case logDir.OpenLogs().IsLinkedCopy(logDir.Path):
 			step = forLinkedCopy(logDir)
@@ -49,6 +50,14 @@ func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Fi
 		}
 	}
 	return step
+}
+
+// PutDeletedLogFirst moves the worst loss to the front of a list of faults, if the next step is to save a deleted log. A fault
+// that only stops the next startup can wait, because the broker must keep running.
+func PutDeletedLogFirst(s *store.Store, list []faults.Fault) {
+	if !ForDeletedLog(s, s.Dirs(), slices.Concat(list...)).IsZero() {
+		faults.PutFirst(list, IsAboutLoss)
+	}
 }
 
 // BeforeStoppingBroker is ForDeletedLog for a command without findings whose result only a stopped broker can use.
@@ -110,7 +119,7 @@ func forWipedLogDir(s *store.Store) advice.Step {
 			return rescueOpenLogs(failed.Path, open.Deleted, false /* mayBeIntended */)
 		}
 		if s.FS().Locked(failed.Path) && !open.Known {
-			return rescueUnseenLogs(advice.Path(failed.Path))
+			return rescueUnseenLogs(advice.Path(failed.Path), nil /* all partitions are gone */)
 		}
 	}
 	return advice.Step{}
@@ -119,17 +128,26 @@ func forWipedLogDir(s *store.Store) advice.Step {
 // rescueOpenLogs returns the step for deleted logs that the broker is known to have open. mayBeIntended means that an
 // operator may have deleted them to make room.
 func rescueOpenLogs(logDir string, deleted []logdir.DeletedLog, mayBeIntended bool) advice.Step {
-	step := rescue("the broker has the last copy of "+text.Count(len(deleted), "deleted log")+", which stopping it would destroy",
-		advice.Path(logDir))
+	var partitions []string
+	for _, log := range deleted {
+		partitions = append(partitions, filepath.Base(filepath.Dir(log.Place)))
+	}
+	slices.Sort(partitions)
+	logs := text.Count(len(deleted), "deleted log") + " of " + text.FirstFew(slices.Compact(partitions))
+	step := rescue("the broker has the last copy of "+logs+", which stopping it would destroy", advice.Path(logDir))
 	if mayBeIntended {
 		step.More = []advice.Step{advice.Do("to see which logs these are, leave out --apply and --keep-in. If you have deleted them on purpose, they need no rescue")}
 	}
 	return step
 }
 
-// rescueUnseenLogs returns the step for a broker whose open files kafsck can't see.
-func rescueUnseenLogs(logDir advice.Word) advice.Step {
-	step := rescue("if somebody has deleted a .log, the broker has the last copy, which stopping it would destroy", logDir)
+// rescueUnseenLogs returns the step for a broker whose open files kafsck can't see. p lacks records, and may be nil.
+func rescueUnseenLogs(logDir advice.Word, p *logdir.Partition) advice.Step {
+	danger := "if somebody has deleted a .log, the broker has the last copy, which stopping it would destroy"
+	if p != nil {
+		danger = "a segment of " + p.ParsedName.String() + " seems to be gone. " + text.Capitalized(danger)
+	}
+	step := rescue(danger, logDir)
 	step.Instruction += ". Run this with the broker's user and group, on its machine or in its container"
 	return step
 }
@@ -165,7 +183,8 @@ func moveBack(s *store.Store, f *finding.Finding, p *logdir.Partition, logDir *l
 	return advice.Step{}
 }
 
-func isAboutLoss(f *finding.Finding) bool {
+// IsAboutLoss reports whether a finding may come from a deleted log.
+func IsAboutLoss(f *finding.Finding) bool {
 	codes := []finding.Code{finding.RecordsMissing, finding.RecordsUncertain, finding.FileOrphan, finding.MetadataLogMissing}
 	return slices.Contains(codes, f.Code) && f.Severity != finding.Info && !f.Detail.Baseline
 }

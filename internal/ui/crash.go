@@ -43,9 +43,10 @@ func AboutLostEnds(dirs []string) string {
 	return AsSentence(crash.Sentence(len(partitions)), ".") + " This applies to " + text.FirstFew(partitions) + "."
 }
 
-// CrashHeading begins a screen with the sentence about a crash that has taken the ends of some logs, unless there are none.
-func (p *Printer) CrashHeading(logs int) {
-	if logs > 0 && p.Format == Text {
-		p.Lines(p.Paragraph("", AsSentence(crash.Sentence(logs), "."))...)
+// CrashLines lays out the sentence about a crash that has taken the ends of some logs, unless there are none.
+func (p *Printer) CrashLines(logs int) []string {
+	if logs == 0 || p.Format != Text {
+		return nil
 	}
+	return p.Paragraph("", AsSentence(crash.Sentence(logs), "."))
 }

@@ -81,16 +81,26 @@ func WorstFirst(a, b *finding.Finding) int {
 	return cmp.Or(byStake, cmp.Compare(b.Severity, a.Severity), cmp.Compare(missingIfStarted(b), missingIfStarted(a)))
 }
 
-// putHeadlineFirst moves the first fault at which startup fails to the front of a sorted list. Without one, it moves the first at
-// which startup deletes intact records.
+// putHeadlineFirst moves the first fault at which startup fails to the front of a sorted list. A broker reads meta.properties
+// before any other file. Without such a fault, it moves the first at which startup deletes intact records.
 func putHeadlineFirst(list []Fault) {
+	stopsAtOnce := func(f *finding.Finding) bool { return f.Code == finding.MetaPropertiesMalformed && stopsStartup(f) }
 	deletesRecords := func(f *finding.Finding) bool { return recoveryDeletes(f) > 0 && !f.Internal.EscapesRecovery }
-	for _, isHeadline := range []func(*finding.Finding) bool{stopsStartup, deletesRecords} {
-		if i := slices.IndexFunc(list, func(f Fault) bool { return !f.IsKnown() && slices.ContainsFunc(f, isHeadline) }); i >= 0 {
-			headline := list[i]
-			copy(list[1:], list[:i])
-			list[0] = headline
+	for _, isHeadline := range []func(*finding.Finding) bool{stopsAtOnce, stopsStartup, deletesRecords} {
+		if PutFirst(list, isHeadline) {
 			return
 		}
 	}
+}
+
+// PutFirst moves the first new fault that has a certain finding to the front of a list, and reports whether there is one.
+func PutFirst(list []Fault, is func(*finding.Finding) bool) bool {
+	i := slices.IndexFunc(list, func(f Fault) bool { return !f.IsKnown() && slices.ContainsFunc(f, is) })
+	if i < 0 {
+		return false
+	}
+	first := list[i]
+	copy(list[1:], list[:i])
+	list[0] = first
+	return true
 }

@@ -82,7 +82,7 @@ func (v planView) decisions() {
 			groupSituation(p, v.Plan, group, title)
 		}
 		if !isAsked {
-			decisionChoices(p, group.Combined())
+			decisionChoices(p, v.inOrderOfSteps(group.Combined()))
 		}
 	}
 	v.transactionTable(transactions)
@@ -92,6 +92,15 @@ func (v planView) decisions() {
 		p.Lines(statusview.AboutAborts(p, answer)...)
 	}
 	printSeeminglyStray(p, seeminglyStray)
+}
+
+// inOrderOfSteps keeps a recommendation from competing with the command that ends the screen.
+func (v planView) inOrderOfSteps(d *decision.Decision) *decision.Decision {
+	if v.stage == previewed && len(v.Steps) > 0 && v.result.PutsOff(d) {
+		d = new(*d)
+		d.Advice = "apply the plan, and then " + d.ShortAdvice
+	}
+	return d
 }
 
 // repairRemarks says what the plan doesn't cover, and what is normal but may be unwanted.

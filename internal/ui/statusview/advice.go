@@ -84,14 +84,27 @@ func CostLines(p *ui.Printer, next status.Advice) []string {
 	if len(next.GivesUp) > 0 {
 		sentences = append(sentences, "If a backup has the lost records, add --from DIR to the repair below.")
 	}
-	if len(next.LeavesMissing) > 0 {
-		var partitions []string
-		for _, l := range next.LeavesMissing {
-			partitions = append(partitions, l.Partition)
-		}
+	if partitions := leftUnfixed(next); partitions != nil {
 		sentences = append(sentences, "The repair below doesn't fix "+text.FirstFew(partitions)+", so run status again after it.")
 	}
+	if len(next.LeavesMisnamed) > 0 {
+		log := next.LeavesMisnamed[0]
+		sentences = append(sentences, "The missing records of "+log.Partition+" may be in "+text.Quote(log.Name)+".")
+	}
 	return append(p.Paragraph("", strings.Join(sentences, " ")), p.CostLines(next.Costs.BesideLosses())...)
+}
+
+// leftUnfixed returns the partitions that still lack records after the suggested repair.
+func leftUnfixed(next status.Advice) (partitions []string) {
+	for _, l := range next.LeavesMissing {
+		partitions = append(partitions, l.Partition)
+	}
+	for _, log := range next.LeavesMisnamed {
+		if !slices.Contains(partitions, log.Partition) {
+			partitions = append(partitions, log.Partition)
+		}
+	}
+	return partitions
 }
 
 // hintAboutAborts is AboutAborts, and also says what an abort means if there is room.
