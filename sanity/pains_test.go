@@ -164,8 +164,8 @@ func indexPains() []pain {
 	rolled := pain{Name: "KAFKA-10207 time index rolled with its padding", Tree: zoo.Built(zoo.Two(g(2), []batchtest.Entry{gBatch(5, 4, zoo.At+2000)}, 5), padded(timeFile, 10*12)),
 		loud: []string{"timeindex-preallocated error " + timeFile + " 12 1"}}
 	unwritten := pain{Name: "KAFKA-19200 time index full of zeros", Targets: []string{"data"},
-		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), nil), zoo.Tree{".lock": nil})}
-	unwritten.Sparse = map[string]int64{"data/" + zoo.Dir0 + timeFile: 10485756}
+		Tree:   zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), nil), zoo.Tree{".lock": nil}),
+		Sparse: map[string]int64{"data/" + zoo.Dir0 + timeFile: 10485756}}
 	closed := pain{Name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", Targets: []string{"data"},
 		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), padded(idxFile, 10<<20-24)), zoo.Tree{".kafka_cleanshutdown": nil}),
 		loud: []string{"index-preallocated warning data/small-0/" + idxFile + " 24 3"}}
