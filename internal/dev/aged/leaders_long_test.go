@@ -31,7 +31,10 @@ func TestAnOfflinePartitionTakesItsRecordsFromARunningReplica(t *testing.T) {
 				}
 				a.takeFromRunning(decisions[0])
 				if name == "a new disk" { // the copy has no checkpoint, so only its leader epochs show the deleted records
-					a.run(lastCommand(a.requireStart("later").Command, "OUT", t.TempDir())...)
+					if status := a.requireStart("later"); status.Command != "" {
+						t.Errorf("status guesses, and advises %s", status.Command)
+					}
+					a.ask("repair", "--apply", "--keep-in", t.TempDir(), "--accept-log-start", "plain-0")
 				}
 				if left := a.ask("status").of("problem"); len(left) > 0 {
 					t.Error(left)
