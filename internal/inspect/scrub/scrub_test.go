@@ -287,6 +287,7 @@ func TestTruncatedSince(t *testing.T) {
 	b, other, state := newBroker(t, 1), newBroker(t, 2), t.TempDir()
 	name := filepath.Join("u-0", batchtest.FileName(0, ".log"))
 	b.write(name, b.read(b.log(0)))
+	b.append(1) // t-0 is now newer, so it has the first turn in both runs
 	run(t, b.dir, state, Options{Every: time.Hour, Bytes: 1 << 30})
 	b.append(1)
 	other.append(2)
