@@ -1,14 +1,22 @@
 package assess
 
 import (
+	"archive/tar"
+	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -70,6 +78,62 @@ func TestMissingPartitions(t *testing.T) {
 		}
 		if got := fmt.Sprintf("%q %v", messages, lacking); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestWhoNeedsAPartitionWithoutLog(t *testing.T) {
+	dir, replica := t.TempDir(), t.TempDir()
+	write(t, filepath.Join(dir, "meta.properties"), "version=0\nbroker.id=1\n")
+	write(t, filepath.Join(dir, ".kafka_cleanshutdown"), "")
+	must(t, os.Mkdir(filepath.Join(dir, "t-0"), 0o755))
+	writeCheckpoints(t, dir, 30, 30)
+	write(t, filepath.Join(replica, "meta.properties"), "version=0\nbroker.id=2\n")
+	write(t, filepath.Join(replica, "t-0", batchtest.FileName(0, ".log")), string(batchtest.OneRecord(0)))
+	alone, both := []string{dir}, []string{dir, replica}
+	for name, c := range map[string]struct {
+		paths  []string
+		needs  Needs
+		isLost bool
+	}{
+		"everything":            {alone, Needs{}, true},
+		"other partitions":      {alone, Needs{Partitions: func(logdir.PartitionDir) bool { return false }}, false},
+		"its first offset":      {alone, Needs{Offsets: &offsets.Span{First: 0, Last: 0}}, true},
+		"its last offset":       {alone, Needs{Offsets: &offsets.Span{First: 29, Last: 40}}, true},
+		"later offsets":         {alone, Needs{Offsets: &offsets.Span{First: 30, Last: 40}}, false},
+		"every replica":         {both, Needs{}, true},
+		"any of two replicas":   {both, Needs{AnyReplica: true}, false},
+		"there is no other one": {alone, Needs{AnyReplica: true}, true},
+	} {
+		if lost := In(storetest.Open(t, c.paths...)).Absent(c.needs).Lost; (len(lost) > 0) != c.isLost {
+			t.Errorf("%s: got %v", name, lost)
+		}
+	}
+}
+
+// The only segment of t-0 has just become due, so retention may have deleted its log while the running broker was being packed.
+func TestOnlyAListOfRecordsLacksWhatMayBeLost(t *testing.T) {
+	const defaultRetention = 7 * 24 * time.Hour
+	began := time.Unix(1e9, 0)
+	checkpoint := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: 30})
+	timeIndex := batchtest.AppendTimeIndex(nil, 0, batchtest.TimeEntry{Timestamp: began.Add(-defaultRetention).UnixMilli(), Offset: 29})
+	files := fstest.MapFS{
+		"logs":                               {Mode: fs.ModeDir | 0o755, ModTime: began},
+		"logs/meta.properties":               {Data: []byte("version=0\nbroker.id=1\n"), ModTime: began},
+		"logs/replication-offset-checkpoint": {Data: checkpoint, ModTime: began.Add(time.Minute)},
+		"logs/t-0/" + batchtest.FileName(0, ".timeindex"): {Data: timeIndex, ModTime: began.Add(-time.Hour)},
+	}
+	var packed bytes.Buffer
+	w := tar.NewWriter(&packed)
+	must(t, errors.Join(w.AddFS(files), w.Close()))
+	archive := write(t, filepath.Join(t.TempDir(), "logs.tar"), packed.String())
+	for listsRecords, want := range map[bool][]finding.Code{true: {finding.RecordsUncertain}, false: nil} {
+		var got []finding.Code
+		for _, f := range In(storetest.With(t, store.Options{Archives: true}, archive)).Absent(Needs{ListsRecords: listsRecords}).Lost {
+			got = append(got, f.Code)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("ListsRecords is %v: got %v, want %v", listsRecords, got, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -95,6 +96,32 @@ func TestEachLackIsAroundOneLog(t *testing.T) {
 	}
 	if all := In(s).MissingIn(p, offsets.All); len(all) != len(got) {
 		t.Errorf("the whole partition lacks %v", all)
+	}
+}
+
+// After a crash, a follower may have truncated the offsets between its high watermark and its recovery point. That has nothing
+// to do with compaction.
+func TestThePolicyRaisesNoDoubtAboutTheEnd(t *testing.T) {
+	present := &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{batchtest.NewSegment(10, batchtest.NewBatch(10, 1, batchtest.KV("k", "v")))}}
+	dir := t.TempDir()
+	must(t, (&batchtest.LogDir{Partitions: []*batchtest.Partition{present}}).Write(dir))
+	writeCheckpoints(t, dir, 11, 12)
+	s := storetest.With(t, store.Options{TopicFlags: store.TopicFlags{Policy: evidence.PolicyDelete}}, filepath.Join(dir, "t-0"))
+	state, err := In(s).PartitionState(s.Targets()[0].Partition, evidence.Known{Doubts: true})
+	must(t, err)
+	isNote := func(f finding.Finding) bool {
+		return f.Code == finding.RecordsUncertain && f.LastOffset == 11 && f.Severity == finding.Info
+	}
+	if !slices.ContainsFunc(state.Findings, isNote) {
+		t.Errorf("got %v", state.Findings)
+	}
+}
+
+// writeCheckpoints writes the lines of a log dir for t-0.
+func writeCheckpoints(t *testing.T, dir string, highWatermark, recoveryPoint int64) {
+	t.Helper()
+	for name, offset := range map[string]int64{"replication-offset-checkpoint": highWatermark, "recovery-point-offset-checkpoint": recoveryPoint} {
+		write(t, filepath.Join(dir, name), string(batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: offset})))
 	}
 }
 

@@ -1,12 +1,15 @@
 package assess
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -17,11 +20,12 @@ import (
 // index entry for the last one.
 type threeSegments struct {
 	*testing.T
-	dir string
+	dir     string
+	options store.Options
 }
 
 func newThreeSegments(t *testing.T) threeSegments {
-	p := threeSegments{t, filepath.Join(t.TempDir(), "t-0")}
+	p := threeSegments{T: t, dir: filepath.Join(t.TempDir(), "t-0")}
 	for _, base := range []int64{0, 10, 20} {
 		p.writeSegment(base, 10)
 	}
@@ -53,7 +57,7 @@ func (p threeSegments) scan(bases ...int64) (lost []int64, opened []string) {
 	for _, base := range bases {
 		paths = append(paths, p.file(base, ".log"))
 	}
-	s := storetest.With(p.T, store.Options{}, paths...)
+	s := storetest.With(p.T, p.options, paths...)
 	s.FS().OnOpen(func(path string, _ error) {
 		if name := filepath.Base(path); strings.HasSuffix(name, ".log") && !slices.Contains(opened, name) {
 			opened = append(opened, name)
@@ -93,6 +97,48 @@ func TestANamedLogAnswersForItsOwnOffsets(t *testing.T) {
 		if lost, _ := p.scan(c.named...); !slices.Equal(lost, c.lost) {
 			t.Errorf("%s: the losses begin at %v, want %v", name, lost, c.lost)
 		}
+	}
+}
+
+// Without compaction, a gap is a proved loss although no index names it.
+func TestWhichNamedLogHasLostTheOffsetsOfAGap(t *testing.T) {
+	emptied := func(p threeSegments) { p.writeLog(10, 0) }
+	removed := func(p threeSegments) { must(t, os.Remove(p.file(10, ".log"))) }
+	removedAfterRoll := func(p threeSegments) {
+		removed(p)
+		write(t, p.file(0, ".timeindex"), string(batchtest.AppendTimeIndex(nil, 0, batchtest.TimeEntry{Timestamp: 1000, Offset: 9})))
+	}
+	for name, c := range map[string]struct {
+		change      func(p threeSegments)
+		named, lost []int64
+	}{
+		"an emptied log":                     {emptied, []int64{10}, []int64{10}},
+		"a log that may have been cut":       {removed, []int64{0}, []int64{10}},
+		"its .timeindex shows that it isn't": {removedAfterRoll, []int64{0}, nil},
+		"the run crosses the gap":            {removedAfterRoll, []int64{0, 20}, []int64{10}},
+	} {
+		p := newThreeSegments(t)
+		p.options.TopicFlags.Policy = evidence.PolicyDelete
+		must(t, os.Remove(p.file(10, ".index")))
+		c.change(p)
+		if lost, _ := p.scan(c.named...); !slices.Equal(lost, c.lost) {
+			t.Errorf("%s: the losses begin at %v, want %v", name, lost, c.lost)
+		}
+	}
+}
+
+func TestAScanPassesOnAReadError(t *testing.T) {
+	log := newThreeSegments(t).file(10, ".log")
+	s := storetest.WithFailingFile(t, log, log)
+	var failures []error
+	for now, err := range s.Views(t.Context(), logdir.OwnSegments) {
+		must(t, err)
+		for _, err := range In(s).Scan(t.Context(), now.View, logdir.ScanOptions{Logs: now.Logs()}, nil) {
+			failures = append(failures, err)
+		}
+	}
+	if err := errors.Join(failures...); !errors.Is(err, syscall.EIO) {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -21,9 +21,10 @@ type endedLog struct {
 	broker      string // "running", "crashed", "stopped", or "" for a copy
 	dir         string // "t-0" unless it is set
 	isRolled    bool
-	isIndexed   bool  // the .index has an entry for the unreadable bytes
-	isLegacy    bool  // the batch has the format v0
-	after, size int64 // one of them is set: the number of unreadable bytes, or the size of the file
+	isIndexed   bool   // the .index has an entry for the unreadable bytes
+	isLegacy    bool   // the batch has the format v0
+	after, size int64  // one of them is set: the number of unreadable bytes, or the size of the file
+	written     []byte // the beginning of the unreadable bytes; the rest are zeros
 	config      string
 }
 
@@ -39,7 +40,7 @@ func (l endedLog) open(t *testing.T, code finding.Code) (*store.Store, finding.F
 	if l.isLegacy {
 		batch = batchtest.Message{Key: []byte("key"), Value: []byte("value")}.Append(nil)
 	}
-	f := finding.At(code, write(t, filepath.Join(partition, batchtest.FileName(0, ".log")), string(batch)))
+	f := finding.At(code, write(t, filepath.Join(partition, batchtest.FileName(0, ".log")), string(batch)+string(l.written)))
 	f.Position = int64(len(batch))
 	f.EndPosition = max(l.size, f.Position+l.after)
 	if err := os.Truncate(f.File, f.EndPosition); err != nil {
@@ -108,6 +109,29 @@ func TestRateTheEndOfALog(t *testing.T) {
 				t.Errorf("got %s", f.AppendJSON(nil))
 			}
 		})
+	}
+}
+
+func TestWhichDamageIsATornBatchBeforeZeros(t *testing.T) {
+	const mismatch = finding.BatchCRCMismatch
+	for name, c := range map[string]struct {
+		log    endedLog
+		code   finding.Code
+		isTorn bool
+	}{
+		"after a crash":          {endedLog{broker: "crashed", size: 1 << 20}, mismatch, true},
+		"another kind of damage": {endedLog{broker: "crashed", size: 1 << 20}, finding.LogZeroHole, false},
+		"not preallocated":       {endedLog{broker: "crashed", size: 9000}, mismatch, false},
+		"in a rolled segment":    {endedLog{broker: "crashed", size: 1 << 20, isRolled: true}, mismatch, false},
+		"after a clean shutdown": {endedLog{broker: "stopped", size: 1 << 20}, mismatch, false},
+		"in a copy":              {endedLog{size: 1 << 20}, mismatch, false},
+	} {
+		c.log.written = batchtest.NewBatch(1, 1000, batchtest.KV("key", strings.Repeat("v", 1000))).Encode()[:200]
+		s, f := c.log.open(t, c.code)
+		p := s.Targets()[0].Partition
+		if got := In(s).IsTornBeforeZeros(p, p.Segments[0].Log, &f); got != c.isTorn {
+			t.Errorf("%s: got %v", name, got)
+		}
 	}
 }
 

@@ -118,3 +118,29 @@ func TestNothingIsCompiledAfterAnInterruption(t *testing.T) {
 		t.Errorf("a registry: %v", err)
 	}
 }
+
+func TestAFrameHasNoMoreIndexesThanLevels(t *testing.T) {
+	d, err := plainOf(formatProtobuf, inPackage("p", "message M { int32 n = 1; }"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for count, want := range map[int]string{maxDepth: `{"n":7}`, maxDepth + 1: "the message indexes are malformed"} {
+		indexes := long(int64(count)) + strings.Repeat("\x00", count)
+		if got := shown(d, framed(1, indexes+"\x08\x07")); !strings.Contains(got, want) {
+			t.Errorf("%d indexes: got %s, want %s", count, got, want)
+		}
+	}
+}
+
+func TestTheLongestJSONOfAPlainValue(t *testing.T) {
+	d, err := plainOf(formatAvro, `"string"`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for size, want := range map[int]string{maxText: `a"`, maxText + 1: "limit of 16 MiB"} {
+		letters := size - len(`""`)
+		if got := shown(d, long(int64(letters))+strings.Repeat("a", letters)); !strings.HasSuffix(got, want) {
+			t.Errorf("%d bytes of JSON: got %.100s", size, got)
+		}
+	}
+}

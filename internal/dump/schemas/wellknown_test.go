@@ -128,3 +128,16 @@ func TestWellKnownTypes(t *testing.T) {
 		}
 	}
 }
+
+func TestShortestFraction(t *testing.T) {
+	for _, c := range []struct{ nanos, fraction, scale int64 }{
+		{0, 0, 1},
+		{500_000_000, 500, 1e3},
+		{7_000, 7, 1e6},
+		{10, 10, 1e9},
+	} {
+		if fraction, scale := shortestFraction(c.nanos); fraction != c.fraction || scale != c.scale {
+			t.Errorf("%d ns: got %d/%d", c.nanos, fraction, scale)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package scrub
 
 import (
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -161,6 +163,27 @@ func TestActiveSegmentOfTheBacklogIsNewWhenItCloses(t *testing.T) {
 	})
 }
 
+func TestWhichRecentLogIsNewWithoutAListing(t *testing.T) {
+	now := time.UnixMilli(1e12)
+	for name, c := range map[string]struct{ isActive, grown, afterPause, want bool }{
+		"closed":                         {want: true},
+		"closed, after a pause":          {afterPause: true, want: true},
+		"active, and never read":         {isActive: true},
+		"active, and grown":              {isActive: true, grown: true, want: true},
+		"active, and grown in the pause": {isActive: true, grown: true, afterPause: true},
+	} {
+		s := scrub{now: now, interval: day, afterPause: c.afterPause, state: newState(nil)}
+		s.state.runs.Last = now.Add(-day).UnixMilli()
+		l := log{Entry: &logdir.Entry{ModTime: now}, Next: 100, grown: c.grown}
+		if c.isActive {
+			l.Next = math.MaxInt64
+		}
+		if got := s.countsAsNew(&l); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
 // Compaction gives its output the modification time of its input.
 func TestRewrittenLogIsNewDespiteItsAge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -210,6 +233,18 @@ func TestLogsAreReadEarlyIfTheyWouldBeLate(t *testing.T) {
 			t.Errorf("a log has waited for %v", oldest)
 		}
 	})
+}
+
+// Three logs of 100 bytes are due in two days, so only one later run is sure to be in time.
+func TestHowManyLogsAreReadEarly(t *testing.T) {
+	now := time.UnixMilli(1e12)
+	s := scrub{now: now, interval: day, options: Options{Every: week}}
+	l := &log{Entry: &logdir.Entry{Size: 100}, record: &record{Verified: now.Add(-5 * day).UnixMilli()}}
+	for perRun, want := range map[int64]int{300: 0, 200: 1, 101: 1, 100: 2} {
+		if early := s.dueEarly(nil, []*log{l, l, l}, perRun); len(early) != want {
+			t.Errorf("%d bytes per run: %d logs, want %d", perRun, len(early), want)
+		}
+	}
 }
 
 func TestDataDeletedUnverifiedCompletesNoPass(t *testing.T) {
@@ -298,6 +333,28 @@ func TestNewLogThatIsDeletedDuringTheRun(t *testing.T) {
 	if s, _ := run(t, b.dir, state, Options{Every: time.Nanosecond}); s.BytesDeletedUnverified == 0 || b.runs(state).Passed == before {
 		t.Errorf("the next run: %+v, %+v", s, b.runs(state))
 	}
+}
+
+// A log of the backlog is not short-lived, even if the broker deletes it during a fast run.
+func TestOldLogThatIsDeletedDuringTheRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, state := newBroker(t, 1), t.TempDir()
+		locktest.Hold(t, b.dir)
+		b.live(1)
+		o := quiet(t, Options{State: state, Every: time.Nanosecond})
+		o.Verified = func(*Verified) error {
+			for len(b.bases) > 1 {
+				b.deleteOldest()
+			}
+			return nil
+		}
+		_, err := Run(t.Context(), storetest.Open(t, b.dir), o)
+		b.must(err)
+		time.Sleep(time.Minute)
+		if s, _ := run(t, b.dir, state, Options{Every: time.Nanosecond}); s.BytesDeletedUnverified == 0 || b.runs(state).Passed != 0 {
+			t.Errorf("the next run: %+v, %+v", s, b.runs(state))
+		}
+	})
 }
 
 // With a retention of one day, a slow run ends in less than a day, because the rest of its data has expired by then.
