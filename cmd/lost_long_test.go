@@ -32,7 +32,7 @@ func TestAllCommandsReportALogThatWasCutBetweenBatches(t *testing.T) {
 			lost := offsets.Span{First: batch.BaseOffset(), Last: segment.Last}
 			expectLossEverywhere(t, partition, lost)
 			expectLosses(t, "rebuild-index --only-damaged", partition, 3, lost)
-			expectLosses(t, "dump", log, 0) // as Kafka's tool
+			expectLosses(t, "dump", log, 3, lost)
 		}
 	}
 }

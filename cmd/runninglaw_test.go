@@ -87,6 +87,7 @@ func checkRunningExample(t *testing.T, every int) {
 func checkBesideRunning(t *testing.T, logDir string) {
 	must(t, os.RemoveAll(filepath.Join(logDir, ".kafka_cleanshutdown")))
 	stopped := verdictOf(t, "sanity-check", logDir)
+	statusCanCheck := verdictOf(t, "status", logDir).exit != 1 // not so for unreadable files, or a download from remote storage
 	locktest.Hold(t, logDir)
 	running := verdictWithin(besideIdleBroker(t, logDir), t, "sanity-check", logDir)
 	mustFail := false
@@ -99,7 +100,7 @@ func checkBesideRunning(t *testing.T, logDir string) {
 			t.Errorf("the running broker hides %+v, and shows %v", fault, running.faults)
 		}
 	}
-	if got := verdictWithin(besideIdleBroker(t, logDir), t, "status", logDir); got.exit == 0 || mustFail && got.exit != 3 {
+	if got := verdictWithin(besideIdleBroker(t, logDir), t, "status", logDir); got.exit == 0 || mustFail && statusCanCheck && got.exit != 3 {
 		t.Errorf("status exits with %d beside the running broker, and the faults are %v", got.exit, stopped.faults)
 	}
 }
