@@ -17,7 +17,9 @@ func TestWhatComesBeforeARepair(t *testing.T) {
 	byHand := problemWith(finding.MetaPropertiesMalformed, ofLogDir, waitsFor(decision.Decision{Kind: decision.Manual}))
 	metadata := metadataProblem(run("rebuild"))
 	gap := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost, Recommended: run("decide")}))
-	renamed := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost, MisnamedLog: "0.log.gz", Recommended: run("gunzip")}))
+	renamed := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost, Action: advice.ToRestore, MisnamedLog: "0.log.gz"}))
+	gunzip := run("gunzip")
+	gunzip.Purpose = renamed.WaitsFor.Purpose()
 	torn := problemWith(finding.LogTornTail, leftToStartup)
 	for name, c := range map[string]struct {
 		problems   remedies
@@ -33,7 +35,7 @@ func TestWhatComesBeforeARepair(t *testing.T) {
 		"it asks the cluster":          {problems: remedies{byHand}, first: repair.First{Next: run("ask"), Question: new(advice.Question)}},
 		"the metadata log":             {problems: remedies{metadata}, first: repair.First{Next: run("rebuild")}, comesFirst: true},
 		"it begins with another thing": {problems: remedies{metadata}, first: repair.First{Next: run("other")}},
-		"a file that has the records":  {problems: remedies{gap, renamed}, first: repair.First{Next: run("gunzip")}, comesFirst: true},
+		"a file that has the records":  {problems: remedies{gap, renamed}, first: repair.First{Next: gunzip}, comesFirst: true},
 		"a decision of the repair":     {problems: remedies{gap}, first: repair.First{Next: run("decide")}},
 	} {
 		r := &Report{Problems: c.problems, First: c.first}

@@ -171,6 +171,11 @@ func (d *Decision) AddToSituation(clause string) {
 	}
 }
 
+// Purpose is that of the step that status suggests for the decision.
+func (d *Decision) Purpose() advice.Purpose {
+	return advice.Purpose{Action: d.Action, Decision: string(d.Kind), Fault: string(d.Code)}
+}
+
 // Recommend adds s as the first choice, and makes it the one that status prints.
 func (d *Decision) Recommend(action advice.Action, s advice.Step) {
 	hasSameCommand := func(other advice.Step) bool { return len(s.Commands) > 0 && other.Line() == s.Line() }
