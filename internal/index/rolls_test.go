@@ -103,7 +103,7 @@ func (c rollCase) open(t *testing.T, dir string) *store.Store {
 
 // earlyRolls simulates a partition with the case's settings.
 func (c rollCase) earlyRolls(t *testing.T, dir string) (rolls, entries int64) {
-	for s, err := range Simulate(t.Context(), c.open(t, dir), []int64{c.interval}, store.DefaultSegmentBytes) {
+	for s, err := range Simulate(t.Context(), c.open(t, dir), []int64{c.interval}, store.DefaultSegmentBytes, ignoreFindings) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,6 @@ type Simulation struct {
 	Results           []simulate.Simulation
 	Smallest, Largest int64                // the sizes of the smallest and the largest batch, in bytes
 	MaxIndexSize      store.Setting[int64] // the partition's segment.index.bytes
-	Findings          []finding.Finding    // about the headers of the logs, and the offsets that are missing beside them
 }
 
 // ConfigureSimulation sets the options that the store for Simulate needs. A simulation reads only logs, so a path that
@@ -33,16 +32,17 @@ func ConfigureSimulation(o *store.Options) {
 
 // Simulate yields a Simulation for each .log that the user has selected, with one result for each of intervals, which
 // are values of index.interval.bytes. If segmentBytes is positive, it yields one for each whole partition instead,
-// with that value as segment.bytes. The sequence continues after
-// an error, unless the run was cancelled.
-func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentBytes int64) iter.Seq2[*Simulation, error] {
+// with that value as segment.bytes. The findings about the headers of the logs, and about offsets that are missing beside
+// them, go to report at once, because a damaged log can have very many. The sequence continues after an error, unless the
+// run was cancelled.
+func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentBytes int64, report func(...finding.Finding)) iter.Seq2[*Simulation, error] {
 	return func(yield func(*Simulation, error) bool) {
 		// t is a path that the user named, and v reads one partition in it.
 		visit(ctx, s, s.Views(ctx, logdir.OwnSegments), func(t *logdir.Target, v *logdir.View, segments []logdir.Segment) bool {
 			logs := (&logdir.Partition{Segments: segments}).Logs()
 			simulated := func(name string, logs []logdir.Entry) bool {
 				settings := simulatedSettings{intervals, segmentBytes, s.Config(v.Partition).MaxIndexSize}
-				return simulateLogs(ctx, s, v, name, logs, settings, yield)
+				return simulateLogs(ctx, s, v, name, logs, settings, report, yield)
 			}
 			switch {
 			case t.File != nil && t.File.ParsedName.Kind != logdir.KindLog:
@@ -70,7 +70,8 @@ type simulatedSettings struct {
 }
 
 // simulateLogs yields one simulation for the batches of all given logs, and returns whether to continue.
-func simulateLogs(ctx context.Context, from *store.Store, v *logdir.View, name string, logs []logdir.Entry, settings simulatedSettings, yield func(*Simulation, error) bool) bool {
+func simulateLogs(ctx context.Context, from *store.Store, v *logdir.View, name string, logs []logdir.Entry, settings simulatedSettings,
+	report func(...finding.Finding), yield func(*Simulation, error) bool) bool {
 	var simulators []*simulate.Simulator
 	for _, interval := range settings.intervals {
 		simulators = append(simulators, simulate.New(simulate.Rule{
@@ -87,7 +88,7 @@ func simulateLogs(ctx context.Context, from *store.Store, v *logdir.View, name s
 			return false
 		}
 		if step.Finding != nil {
-			s.Findings = append(s.Findings, *step.Finding)
+			report(*step.Finding)
 		}
 		b := step.Batch
 		if b == nil {

@@ -4,6 +4,8 @@ import (
 	"os"
 	"slices"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 func simulatedFile(s *Simulation) string { return s.Results[0].File }
@@ -23,7 +25,7 @@ func TestWhatIsSimulated(t *testing.T) {
 	} {
 		d := newLogDir(t)
 		d.remove(c.removed)
-		if got := outline(Simulate(t.Context(), d.open(c.path), []int64{100}, c.segmentBytes), simulatedFile); got != c.want {
+		if got := outline(Simulate(t.Context(), d.open(c.path), []int64{100}, c.segmentBytes, ignoreFindings), simulatedFile); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
@@ -32,13 +34,13 @@ func TestWhatIsSimulated(t *testing.T) {
 func TestSimulationContinuesAfterDamage(t *testing.T) {
 	d := newLogDir(t)
 	d.must(os.Truncate(d.path("0.log"), batchBytes+5))
-	withFirstFault := func(s *Simulation) string {
-		if s.Findings == nil {
-			return simulatedFile(s)
-		}
-		return simulatedFile(s) + ":" + string(s.Findings[0].Code)
+	var faults []finding.Code
+	report := func(list ...finding.Finding) { faults = append(faults, list[0].Code) }
+	got := outline(Simulate(t.Context(), d.open("t-0"), []int64{100}, 0, report), simulatedFile)
+	if len(faults) == 0 || faults[0] != finding.LogTornTail {
+		t.Errorf("the faults are %v", faults)
 	}
-	if got := outline(Simulate(t.Context(), d.open("t-0"), []int64{100}, 0), withFirstFault); got != "0.log:log-torn-tail 4.log" {
+	if got != "0.log 4.log" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -47,7 +49,7 @@ func TestSimulationContinuesAfterDamage(t *testing.T) {
 func TestEachIntervalHasItsOwnResult(t *testing.T) {
 	d := newLogDir(t)
 	var got []int64
-	for s, err := range Simulate(t.Context(), d.open("4.log"), []int64{batchBytes - 1, batchBytes, 4096}, 0) {
+	for s, err := range Simulate(t.Context(), d.open("4.log"), []int64{batchBytes - 1, batchBytes, 4096}, 0, ignoreFindings) {
 		d.must(err)
 		for _, result := range s.Results {
 			got = append(got, result.Entries)
@@ -57,3 +59,5 @@ func TestEachIntervalHasItsOwnResult(t *testing.T) {
 		t.Errorf("got %v entries, want %v", got, want)
 	}
 }
+
+func ignoreFindings(...finding.Finding) {}

@@ -70,7 +70,6 @@ func Simulations(p *ui.Printer, all iter.Seq2[*index.Simulation, error], configP
 	var limits []string // the values of segment.index.bytes that matter, with their sources
 	for s, err := range all {
 		if p.ReportIfError(err); err == nil {
-			p.Findings(s.Findings...)
 			rows = append(rows, simulation(p, s)...)
 			hasBatches = hasBatches || s.Largest > 0
 			hasRolls = hasRolls || slices.ContainsFunc(s.Results, simulatesRolls)
