@@ -58,6 +58,10 @@ func TestWhichSearchesRuleOutAWholeBatch(t *testing.T) {
 		"grep=absent key-class=long":  false,
 		"grep=absent class=long":      false,
 		"grep=k":                      false,
+		"grep=absent kcat":            true,
+		"value=4711 json":             true,
+		"grep=AAAA":                   true,
+		"grep=AAAA kcat":              false, // the batch has three zeros in a row
 	} {
 		if got := (&logDump{Options: optionsOf(t, settings)}).rulesOutBatch(b); got != want {
 			t.Errorf("%s: %v, want %v", settings, got, want)

@@ -23,6 +23,7 @@ import (
 type Pattern struct {
 	regexp   *regexp.Regexp
 	required []*finder // one for each choice that every match has, the most selective first
+	base64   base64Match
 }
 
 // mostChoices limits how often a text is searched before regexp gets it.
@@ -42,8 +43,9 @@ func Compile(expression string) (*Pattern, error) {
 	if ignoresCase(tree) {
 		a.ignoredBits = caseBit
 	}
-	choices := a.literalsOf(tree).choices()
-	p := &Pattern{regexp: compiled}
+	matches := a.literalsOf(tree)
+	choices := matches.choices()
+	p := &Pattern{regexp: compiled, base64: a.base64MatchOf(matches)}
 	for _, c := range choices[:min(len(choices), mostChoices)] {
 		p.required = append(p.required, newFinder(c, a.ignoredBits))
 	}
