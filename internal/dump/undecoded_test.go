@@ -94,8 +94,31 @@ func TestNothingIsCountedIfNoDecoderIsNeeded(t *testing.T) {
 	}
 }
 
+func TestASearchOfRawBytesNoticesFrames(t *testing.T) {
+	const framed, long = "\x00\x00\x00\x00\x01\x06abc", "\x00\x00\x01\x9b\x00\x00\x00\x00"
+	tombstone := batchtest.NewBatch(0, 0, batchtest.Record{Key: []byte("k")})
+	for _, c := range []struct {
+		key, value, settings string
+		want                 bool
+	}{
+		{"k", framed, "value=absent", true},
+		{"k", framed, "grep=absent kcat", true},
+		{"k", framed, "value=absent use-schemas", true}, // there are none
+		{"k", framed, "key=absent", false},
+		{"k", framed, "header=absent", false},
+		{framed, "v", "key=absent", true},
+		{framed, "v", "value=absent", false},
+		{long, long, "grep=absent", false},
+	} {
+		log := logOf(tombstone, batchtest.NewBatch(1, 0, batchtest.KV(c.key, c.value)))
+		if got := dumpLog(t, log, "data "+c.settings).summaries[0].Decoding.SearchedFrames; got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
 func TestLaterRecordsResetNothing(t *testing.T) {
-	want := Decoding{SearchedValues: true, IsIncomplete: true, Undecoded: 2, FirstOffset: 7, MayMissMatches: true, PrintsRawBytes: true}
+	want := Decoding{SearchedValues: true, SearchedFrames: true, IsIncomplete: true, Undecoded: 2, FirstOffset: 7, MayMissMatches: true, PrintsRawBytes: true}
 	got := want
 	got.Add(new(Decoding))
 	if got != want {

@@ -13,7 +13,12 @@ const (
 	magicGUID = 1
 
 	idFrameSize = 5 // the magic byte and a 32-bit id
+
+	longSize = 8 // a plain 64-bit integer often looks like a frame with a small record
 )
+
+// LooksFramed guesses without any schemas whether data is in the wire format of a registry.
+func LooksFramed(data []byte) bool { return beginsLikeID(data) && len(data) != longSize }
 
 // Decoder decodes the records of one topic. It is for one goroutine.
 type Decoder struct {
@@ -102,9 +107,8 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 // decode the data, but consumers can't.
 func (d *sideDecoder) decodeFramed(to *Side, data []byte, header *recordbatch.Header) {
 	guess := !d.expected && !header.HasValue
-	// If nothing says that the data has a schema, skip data that can't be a frame. Also skip 8 bytes: a
-	// plain 64-bit integer often looks like a frame with a small record.
-	if guess && (len(data) < idFrameSize || len(data) == 8 || data[0] > magicGUID) {
+	// If nothing says that the data has a schema, skip data that can't be a frame, or may be a number.
+	if guess && (len(data) < idFrameSize || len(data) == longSize || data[0] > magicGUID) {
 		return
 	}
 	s, err := d.begin(data, header)
