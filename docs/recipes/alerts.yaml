@@ -10,6 +10,12 @@ groups:
           description: >-
             The journal of kafsck-scrub names the files. Fix an index with kafsck rebuild-index. For a log,
             another replica may be intact: compare the digests of all brokers before one of them fails.
+      - alert: KafsckIncomplete
+        expr: kafsck_scrub_last_run_incomplete > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: kafsck scrub could not check all Kafka logs"
+          description: The journal of kafsck-scrub names the paths that it can't read, and the logs that may lack records.
       # A run that takes days is a matter for KafsckCannotKeepUp.
       - alert: KafsckNotRunning
         expr: >-

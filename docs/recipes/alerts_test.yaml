@@ -6,6 +6,8 @@ tests:
       - {series: 'kafsck_findings{instance="a",severity="error"}', values: "0x5 2x200"}
       - {series: 'kafsck_findings{instance="b",severity="error"}', values: "0x205"}
       - {series: 'kafsck_findings{instance="b",severity="warning"}', values: "1x205"}
+      - {series: 'kafsck_scrub_last_run_incomplete{instance="a"}', values: "0x205"}
+      - {series: 'kafsck_scrub_last_run_incomplete{instance="b"}', values: "1x205"}
       - {series: 'kafsck_scrub_last_run_timestamp_seconds{instance="a"}', values: "0x205"}
       - {series: 'kafsck_scrub_last_run_timestamp_seconds{instance="b"}', values: "0+3600x205"}
       - {series: 'kafsck_verified_bytes{instance="a",age="1d"}', values: "80x205"}
@@ -24,6 +26,13 @@ tests:
             exp_annotations:
               summary: "a: 2 errors in Kafka logs or indexes"
               description: "The journal of kafsck-scrub names the files. Fix an index with kafsck rebuild-index. For a log, another replica may be intact: compare the digests of all brokers before one of them fails."
+      - alertname: KafsckIncomplete
+        eval_time: 4h
+        exp_alerts:
+          - exp_labels: {instance: b, severity: warning}
+            exp_annotations:
+              summary: "b: kafsck scrub could not check all Kafka logs"
+              description: The journal of kafsck-scrub names the paths that it can't read, and the logs that may lack records.
       - alertname: KafsckNotRunning
         eval_time: 80h
         exp_alerts:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
@@ -67,6 +68,10 @@ func (s *scrub) metrics() []byte {
 	s.summary.BytesTotal = total
 	s.summary.BytesNever = verified["never"]
 	s.summary.BytesBehind = behind
+	var incomplete int64
+	if s.summary.Outcome == outcome.Failed || s.hasDoubts() {
+		incomplete = 1
+	}
 	var out bytes.Buffer
 	family := func(name, kind, help string) {
 		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, kind)
@@ -88,6 +93,7 @@ func (s *scrub) metrics() []byte {
 	single("kafsck_scrub_last_pass_timestamp_seconds", "gauge", runs.Passed/1000, "When all data had been verified, 0 before the first complete pass.")
 	single("kafsck_scrub_last_run_timestamp_seconds", "gauge", s.now.Unix(), "When the last run began.")
 	single("kafsck_scrub_last_run_duration_seconds", "gauge", int64(s.sinceStart.Elapsed().Seconds()), "How long the last run took, or has taken so far.")
+	single("kafsck_scrub_last_run_incomplete", "gauge", incomplete, "1 if the last run could not read something, or if records may be missing.")
 	return out.Bytes()
 }
 
