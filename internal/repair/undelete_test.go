@@ -166,11 +166,11 @@ func TestANameCountsForMoreThanThePatternThatKeepsRecords(t *testing.T) {
 	s.plans()
 }
 
-func TestThePatternIsNotOfferedIfItWouldLowerAnotherLogStart(t *testing.T) {
+func TestTheOfferedPatternLowersNoOtherLogStart(t *testing.T) {
 	s := kraft(t, "abc", "abc").withSecondPartition().epochsBegin(0, 2).write("1"+logStarts, "0\n1\nt 1 900\n")
 	decisions := s.plan().Decisions
 	d := decisions[slices.IndexFunc(decisions, func(d *decision.Decision) bool { return d.Kind == decision.LostLogStart })]
-	repairtest.Mentions(t, d.Choices[0].Line(), "--ignore-log-start t-0", true)
+	repairtest.Mentions(t, d.Choices[0].Line(), "--ignore-log-start 't-0*'", true)
 }
 
 // The epochs of broker 0 have begun anew at 3, after a deletion up to 1.
