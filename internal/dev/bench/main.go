@@ -130,6 +130,9 @@ func (b *bench) printWorkloads() error {
 				programs = append(programs, []string{b.against})
 			}
 			costs, err := b.best(w.input, args, 6*time.Second, programs...)
+			if errors.Is(err, errWrongUsage) && len(programs) > 1 { // the earlier build may lack a flag
+				costs, err = b.best(w.input, args, 6*time.Second, programs[0])
+			}
 			if err != nil {
 				return err
 			}

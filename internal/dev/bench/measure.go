@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // cost is what one process took.
@@ -80,6 +82,8 @@ func (b *bench) best(in input, line string, enough time.Duration, programs ...[]
 	return b.inTurns(in, enough, calls...)
 }
 
+var errWrongUsage = errors.New("the program doesn't accept this command line")
+
 // inTurns repeats calls on an input until enough CPU time is spent. It returns the least
 // time and the most memory of each.
 func (b *bench) inTurns(in input, enough time.Duration, calls ...call) ([]cost, error) {
@@ -91,6 +95,9 @@ func (b *bench) inTurns(in input, enough time.Duration, calls ...call) ([]cost, 
 	for run := 0; run < max(fewestRuns, b.runs) || (run < mostRuns && enough > 0); run++ {
 		for i, next := range calls {
 			c, code, err := b.once(next.program, next.line, root)
+			if err == nil && code == outcome.Misuse.ExitCode() {
+				err = errWrongUsage
+			}
 			if err != nil || !answered(in, next.line, code) {
 				return nil, errors.Join(err, fmt.Errorf("%s %s on %s: exit %d", next.program[0], next.line, root, code))
 			}
