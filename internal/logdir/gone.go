@@ -125,6 +125,9 @@ func (fsys *FS) noteViewed(partition string) {
 	}
 }
 
+// NoteLeftForNextRun records that a later run is going to read the new directory of a move, so that this one hasn't missed it.
+func (fsys *FS) NoteLeftForNextRun(m Move) { fsys.noteViewed(m.To) }
+
 // NoteLacked records that a reader has had to give up a log or a partition that is gone. If that was moved, the Move is missed.
 func (fsys *FS) NoteLacked(path string) { fsys.noteLackedOf(statefile.ZeroUUID, path) }
 

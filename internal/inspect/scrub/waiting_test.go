@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -298,6 +300,33 @@ func TestWaitingLogsThatAreNotDeleted(t *testing.T) {
 				t.Errorf("%s: %+v, %v", name, s, err)
 			}
 		})
+	}
+}
+
+// A timer must not fail for a move between the broker's own disks, because its next run reads the new directory.
+func TestAGrowingPartitionThatMovesIsLeftForTheNextRun(t *testing.T) {
+	b, state, other := newBroker(t, 1), t.TempDir(), t.TempDir()
+	b.must(os.WriteFile(filepath.Join(other, "meta.properties"), batchtest.MetaProperties(1, "c", [16]byte{2}), 0o644))
+	locktest.Hold(t, b.dir)
+	locktest.Hold(t, other)
+	scrubBoth := func(o Options) *Summary {
+		s, err := Run(t.Context(), storetest.Open(t, b.dir, other), o)
+		b.must(err)
+		return s
+	}
+	o := quiet(t, Options{State: state, Every: month})
+	scrubBoth(o)
+	b.append(1)
+
+	withMove := o
+	move := sync.OnceValue(func() error { return os.Rename(filepath.Join(b.dir, "t-0"), filepath.Join(other, "t-0")) })
+	withMove.Findings = func([]finding.Finding) error { return move() } // the first call is between the listing and the reading
+	withMove.ReportIfError = func(error) {}                             // the outcome shows any error other than that the old directory is gone
+	if s := scrubBoth(withMove); s.Outcome != outcome.Fine || s.Segments != 0 {
+		t.Errorf("during the move: %+v", s)
+	}
+	if s := scrubBoth(o); s.Outcome != outcome.Fine || s.Segments != 1 || s.BytesNever != 0 {
+		t.Errorf("after the move: %+v", s)
 	}
 }
 
