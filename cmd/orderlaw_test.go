@@ -1,6 +1,7 @@
 package cmd_test
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -11,9 +12,12 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // This is the law about several faults: every command begins with the same one, and says that it has the same effect.
+
+var checkingCommands = []string{"status", "repair", "sanity-check", "rebuild-index"}
 
 // placedFault is a fault in the log dir of a stopped broker, at a place that no other one has.
 type placedFault struct {
@@ -70,7 +74,7 @@ func TestEveryCommandBeginsWithTheWorstFault(t *testing.T) {
 					drawn = append(drawn, fault)
 				}
 			}
-			for _, command := range []string{"status", "repair", "sanity-check", "rebuild-index"} {
+			for _, command := range checkingCommands {
 				want := drawn[0]
 				if command == "rebuild-index" && !want.isOfSegment {
 					want = drawn[1]
@@ -106,13 +110,25 @@ func mustSayInOrder(t *testing.T, command, logDir string, texts ...string) {
 	}
 }
 
+func mustNotSay(t *testing.T, command, logDir string, texts ...string) {
+	t.Helper()
+	_, said := exitAndOutput(t, command, logDir)
+	for _, unwanted := range texts {
+		if strings.Contains(said, unwanted) {
+			t.Errorf("%s says %q:\n%s", command, unwanted, said)
+		}
+	}
+}
+
 func TestAMisnamedLogIsNamedAndFollowsTheRepairOfTheHeadline(t *testing.T) {
 	t.Parallel()
 	logDir := withBadCheckpoint(t)
 	log := filepath.Join(logDir, "many-0", "00000000000000000900.log")
 	must(t, os.Rename(log, log+".bak"))
-	mustSayInOrder(t, "status", logDir, "startup would fail at cleaner-offset-checkpoint", "doesn't fix many-0", "900.log.bak", "next: kafsck repair --apply")
-	mustSayInOrder(t, "repair", logDir, "recommendation: apply the plan, and then rename the segment", "next: kafsck repair --apply")
+	for _, command := range []string{"status", "repair"} {
+		mustSayInOrder(t, command, logDir, "cleaner-offset-checkpoint", "Step 1 of 2", "next: kafsck repair --apply", "Step 2 of 2", "900.log.bak to", "repeat this check")
+		mustNotSay(t, command, logDir, "recommendation", "--accept-loss", "kafsck status")
+	}
 
 	exitAndOutput(t, "repair --apply --keep-in "+newPath, logDir)
 	mustSayInOrder(t, "status", logDir, "900.log.bak", "next: rename")
@@ -146,10 +162,14 @@ func TestAnUnusableMetaPropertiesComesFirstAndSaysWhatItHides(t *testing.T) {
 	mustSayInOrder(t, "status --json", logDir, "nothing shows which partitions belong there")
 	mustSayInOrder(t, "repair", logDir, "meta.properties", "cleaner-offset-checkpoint", "can't fix meta.properties", "next: correct meta.properties")
 	mustSayInOrder(t, "sanity-check", logDir, "meta.properties", "cleaner-offset-checkpoint")
+	for _, command := range checkingCommands {
+		mustSayInOrder(t, command, logDir, "whether partitions are missing, such as codec-none-0")
+	}
 
 	must(t, os.WriteFile(meta, content, 0o644))
-	if _, said := exitAndOutput(t, "status", logDir); !strings.Contains(said, "codec-none-0") || strings.Contains(said, "whether partitions") {
-		t.Errorf("the missing partition is still hidden:\n%s", said)
+	for _, command := range checkingCommands {
+		mustSayInOrder(t, command, logDir, "codec-none-0")
+		mustNotSay(t, command, logDir, "whether partitions")
 	}
 }
 
@@ -171,5 +191,137 @@ func TestNoCommandGivesAnInternalLogConsumers(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestNoKindOfDamageGivesAnInternalLogConsumers(t *testing.T) {
+	for name, damage := range map[string]func(log []byte) []byte{
+		"a torn end": func(log []byte) []byte { return log[:len(log)-9] },
+		"a zero end": func(log []byte) []byte { return append(log, make([]byte, 200)...) },
+		"a bad codec": func(log []byte) []byte {
+			const sizeField, afterSizeField, codecByte = 8, 12, 22
+			log[codecByte] |= 7
+			batchtest.FixCRC(log[:afterSizeField+binary.BigEndian.Uint32(log[sizeField:])])
+			return log
+		},
+	} {
+		for _, partition := range []string{"__consumer_offsets-0", "__share_group_state-0", "__transaction_state-1", "__cluster_metadata-0"} {
+			t.Run(name+" in "+partition, func(t *testing.T) {
+				t.Parallel()
+				logDir := cleanBroker(t)
+				rewrite(t, filepath.Join(logDir, partition, "00000000000000000000.log"), damage)
+				for _, command := range append([]string{"sanity-check --json", "recovery"}, checkingCommands...) {
+					_, said := exitAndOutput(t, command, logDir)
+					said = strings.ReplaceAll(said, "read_committed consumers", "") // txn-0 has an open transaction
+					if line := regexp.MustCompile(`.*\bconsumers\b.*`).FindString(said); line != "" {
+						t.Errorf("%s says: %s", command, line)
+					}
+				}
+			})
+		}
+	}
+}
+
+func rewrite(t *testing.T, path string, change func([]byte) []byte) {
+	content, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.WriteFile(path, change(content), 0o644))
+}
+
+// afterCrash returns a log dir in which the first ordinary partition ends inside a batch, as a crash leaves it.
+func afterCrash(t *testing.T) (logDir string) {
+	logDir = cleanBroker(t)
+	must(t, os.Remove(filepath.Join(logDir, ".kafka_cleanshutdown")))
+	rewrite(t, filepath.Join(logDir, "append-time-0", "00000000000000000000.log"), func(log []byte) []byte { return log[:len(log)-9] })
+	rewrite(t, filepath.Join(logDir, "recovery-point-offset-checkpoint"), func(checkpoint []byte) []byte {
+		return regexp.MustCompile(`append-time 0 \d+`).ReplaceAll(checkpoint, []byte("append-time 0 0"))
+	})
+	return logDir
+}
+
+func TestNoCommandCallsALostEndNormalBeforeOtherDamage(t *testing.T) {
+	t.Parallel()
+	logDir := afterCrash(t)
+	overwriteAt("many-0/00000000000000000450.log", 100, "\xff\xff\xff")(t, logDir)
+	for _, command := range []string{"dump", "index", "sanity-check", "rebuild-index"} {
+		_, said := exitAndOutput(t, command, logDir)
+		_, afterReassurance, _ := strings.Cut(said, "which is normal for a power cut")
+		if !strings.Contains(afterReassurance, "This applies to append-time-0") || strings.Contains(afterReassurance, "batch-crc-mismatch:") {
+			t.Errorf("%s doesn't end with the reassurance, or doesn't say what it is about:\n%s", command, said[max(0, len(said)-3000):])
+		}
+	}
+}
+
+func TestACrashIsOnlyGivenAsTheCauseOfLostEnds(t *testing.T) {
+	t.Parallel()
+	logDir := afterCrash(t)
+	mustSayInOrder(t, "status", logDir, "cause   a power cut")
+	must(t, os.RemoveAll(filepath.Join(logDir, "codec-none-0")))
+	mustSayInOrder(t, "status", logDir, "the incomplete end of append-time-0 may come from a power cut")
+	mustNotSay(t, "status", logDir, "cause   a power cut")
+}
+
+func TestTheRescueComesFirstAndExplainsACompressedLog(t *testing.T) {
+	t.Parallel()
+	logDir := cleanBroker(t)
+	removeMatching(t, filepath.Join(logDir, "many-0"), "00000000000000000450.*") // a larger loss, which no rescue undoes
+	log := filepath.Join(logDir, "full-index-0", "00000000000000000016.log")
+	locktest.Hold(t, logDir, log)
+	must(t, os.WriteFile(log+".gz", []byte("\x1f\x8b\x08"), 0o644), os.Remove(log))
+	for _, command := range checkingCommands {
+		mustSayInOrder(t, command, logDir, "016.log.gz has deleted the original log", "next: kafsck repair --rescue")
+	}
+	for _, command := range []string{"status", "repair", "sanity-check"} {
+		mustSayInOrder(t, command, logDir, "full-index-0", "many-0")
+	}
+	mustNotSay(t, "rebuild-index", logDir, "the broker still uses") // that would be the same loss again
+}
+
+func TestAcceptingALossIsCalledTheLastResort(t *testing.T) {
+	t.Parallel()
+	logDir := cleanBroker(t)
+	must(t, os.RemoveAll(filepath.Join(logDir, "codec-none-0")))
+	overwriteAt("many-0/00000000000000000450.log", 100, "\xff\xff\xff")(t, logDir)
+	for _, command := range []string{"status", "repair"} {
+		mustSayInOrder(t, command, logDir, "(A) If you have a backup", "--from BACKUP", "(B) Last resort", "--accept-loss codec-none-0")
+		mustNotSay(t, command, logDir, "add --from DIR")
+	}
+}
+
+func TestStatusAndRepairAgreeOnWhenToRebuildTheMetadata(t *testing.T) {
+	t.Parallel()
+	logDir := cleanBroker(t)
+	log := filepath.Join(logDir, "many-0", "00000000000000000900.log")
+	must(t, os.Rename(log, log+".bak"))
+	overwriteAt("__cluster_metadata-0/00000000000000000000.log", 1024, strings.Repeat("\x00", 512))(t, logDir)
+	for _, command := range []string{"status", "repair"} {
+		mustSayInOrder(t, command, logDir, "next: kafsck rebuild-metadata")
+		mustNotSay(t, command, logDir, "recommendation")
+	}
+
+	must(t, os.WriteFile(filepath.Join(logDir, "cleaner-offset-checkpoint"), []byte("x"), 0o644))
+	mustSayInOrder(t, "status", logDir, "doesn't fix __cluster_metadata-0", "next: kafsck repair --apply")
+	mustSayInOrder(t, "repair", logDir, "deal with after it", "kafsck rebuild-metadata", "next: kafsck repair --apply")
+}
+
+func TestALostPartitionIsRestoredBeforeTheMetadataIsRebuiltFromIt(t *testing.T) {
+	t.Parallel()
+	logDir := cleanBroker(t)
+	must(t, os.RemoveAll(filepath.Join(logDir, "many-0")))
+	overwriteAt("__cluster_metadata-0/00000000000000000000.log", 0, strings.Repeat("\x00", 4096))(t, logDir)
+	mustSayInOrder(t, "status", logDir, "The metadata must be rebuilt from the other logs", "(A) If you have a backup", "next: kafsck repair")
+	mustSayInOrder(t, "repair", logDir, "kafsck rebuild-metadata", "(A) If you have a backup", "--from BACKUP", "next: kafsck repair")
+}
+
+func TestAYesBesideARunningBrokerSaysWhichOneMayStart(t *testing.T) {
+	t.Parallel()
+	stopped, running := cleanBroker(t), cleanBroker(t)
+	rewrite(t, filepath.Join(running, "meta.properties"), func(meta []byte) []byte {
+		return []byte(strings.NewReplacer("node.id=1", "node.id=2", "directory.id=C", "directory.id=D").Replace(string(meta)))
+	})
+	locktest.Hold(t, running)
+	_, said := exitAndOutput(t, "status", stopped, running)
+	if !strings.Contains(said, "yes, but only broker 1") || !strings.Contains(said, "Already running: broker 2") {
+		t.Errorf("the answer doesn't name the brokers:\n%s", said)
 	}
 }

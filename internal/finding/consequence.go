@@ -4,6 +4,8 @@ package finding
 // that sentence if it has worked out more, such as the number of records that a recovery would delete. The effect of a
 // damaged index is worked out for its whole segment; see Harm.
 
+import "github.com/kafsck/kafsck/internal/finding/effect"
+
 // The consequences that several rows share.
 const (
 	snapshotIsDropped = "if startup needs it, the broker deletes it, loads the previous snapshot and replays the log; normally only the newest one is needed"
@@ -14,6 +16,9 @@ const (
 	remoteProducersAreWrong = "a new replica whose local log begins after this segment may get a wrong producer state"
 	remoteBatchIsServed     = "a broker serves the batch from remote storage as it is"
 )
+
+// Consequence returns Broker as users get it. The checks write that field for an ordinary topic, whatever the log is.
+func (f *Finding) Consequence() string { return effect.ReadersOf(f.File).Reword(f.Broker) }
 
 // Recode gives a finding another code, with the severity and the consequence of that code.
 func (f *Finding) Recode(code Code) {

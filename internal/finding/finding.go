@@ -225,7 +225,7 @@ type object struct {
 func (f *Finding) AppendJSON(dst []byte) []byte {
 	encoded, err := json.Marshal(object{
 		"finding", f.Code, f.Severity.String(), f.File, jsonvalue.Offset(f.Position), jsonvalue.Offset(f.EndPosition),
-		jsonvalue.Offset(f.Offset), jsonvalue.Offset(f.LastOffset), jsonvalue.Offset(f.Slot), f.Message, f.Broker, &f.Detail,
+		jsonvalue.Offset(f.Offset), jsonvalue.Offset(f.LastOffset), jsonvalue.Offset(f.Slot), f.Message, f.Consequence(), &f.Detail,
 	})
 	if err != nil {
 		return append(dst, "null"...)

@@ -41,23 +41,27 @@ type Advice struct {
 	GivesUp Losses
 	// LeavesMissing are the missing records that the advised repair doesn't deal with.
 	LeavesMissing Losses
-	// LeavesMisnamed are the files that may have further missing records, and that the operator must restore after that repair.
-	LeavesMisnamed []MisnamedLog
+	// LeavesMetadata means that the metadata log is only rebuilt after the advised repair, and MetadataIsAnswer that this log is the
+	// reason not to start.
+	LeavesMetadata, MetadataIsAnswer bool
 }
 
-// MisnamedLog is a compressed, renamed or misplaced file that may have the missing records of a partition.
-type MisnamedLog struct{ Partition, Name string }
+// awaitsNewMetadata reports whether a problem, which may be nil, is a metadata log that only rebuild-metadata can replace.
+func awaitsNewMetadata(p *repair.Remedy) bool {
+	return p != nil && p.WaitsFor != nil && p.WaitsFor.Kind == decision.Metadata && p.WaitsFor.RebuildsMetadata()
+}
 
-// misnamedLogs returns one file for each partition that has any.
-func (s *Report) misnamedLogs() (logs []MisnamedLog) {
-	isListed := make(map[string]bool)
-	for _, p := range s.Problems {
-		if mayBeInOtherFile(p) && !isListed[p.Partition] {
-			logs = append(logs, MisnamedLog{p.Partition, p.WaitsFor.MisnamedLog})
-			isListed[p.Partition] = true
-		}
+// withMisnamedLog adds a second step to a plain repair, if missing records may be in a compressed, renamed or misplaced file.
+// The next check has the step for any further such file.
+func (s *Report) withMisnamedLog(plainRepair advice.Step) advice.Step {
+	i := slices.IndexFunc(s.Problems, mayBeInOtherFile)
+	if i < 0 {
+		return plainRepair
 	}
-	return logs
+	restore := s.Problems[i].WaitsFor.Recommended
+	restore.Why = "that repair leaves the missing records of " + s.Problems[i].Partition
+	plainRepair.Later = append(slices.Clip(plainRepair.Later), restore)
+	return plainRepair.WithRecheck()
 }
 
 // Advice returns what the operator should do next.
@@ -78,20 +82,30 @@ func (s *Report) Advice(commands Commands) Advice {
 		Costs:       s.Costs,
 		GivesUp:     lost,
 	}
+	if a.Question == nil && a.Step.Repairs() {
+		a.LeavesMetadata = slices.ContainsFunc(s.Problems, awaitsNewMetadata)
+		a.MetadataIsAnswer = s.mainObjection != nil && awaitsNewMetadata(s.mainObjection.problem)
+	}
 	if a.isPlainRepair() {
 		a.LeavesMissing = missing
-		a.LeavesMisnamed = s.misnamedLogs()
+		a.Step = s.withMisnamedLog(a.Step)
 	}
 	if d := s.lostLogStarts; d != nil && a.Question == nil {
 		a.LogStarts, a.WithoutList = d.LogStarts, a.Step
-		isReplaced := func(step advice.Step) bool { return step.StopBrokerFirst || len(step.Commands) > 0 }
-		a.Step.More = slices.Concat(d.Choices, slices.DeleteFunc(slices.Clone(a.Step.More), isReplaced))
+		a.Step = withChoicesOf(d, a.Step)
 	}
 	affectsApplications := len(s.LockedOut) > 0 || s.Incomplete != nil
 	if s.Start == facts.Yes && a.Step.IsZero() && affectsApplications {
 		a.Step = advice.Do("start the broker, but deal with each risk above before you restart the applications")
 	}
 	return a
+}
+
+// withChoicesOf returns the step for lost log starts on a screen that lists them, so that its commands can name the partitions.
+func withChoicesOf(lostLogStarts *decision.Decision, step advice.Step) advice.Step {
+	isReplaced := func(other advice.Step) bool { return other.StopBrokerFirst || len(other.Commands) > 0 }
+	step.More = slices.Concat(lostLogStarts.Choices, slices.DeleteFunc(slices.Clone(step.More), isReplaced))
+	return step
 }
 
 // isPlainRepair reports whether the next step is a repair that neither restores missing records nor gives them up.

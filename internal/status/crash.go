@@ -38,6 +38,14 @@ func (s *Report) explainLostEnds(objections []*objection) {
 	})
 }
 
+func (s *Report) partitionsWithLostEnd(names Names) (partitions []string) {
+	for _, r := range s.WithLostEnd() {
+		partitions = append(partitions, names.Partition(r.Name.String()))
+	}
+	slices.Sort(partitions)
+	return slices.Compact(partitions)
+}
+
 func isAtUnreadableEnd(p *repair.Remedy) bool {
 	return p.Replica != nil && p.Finding == p.Replica.UnreadableEnd
 }

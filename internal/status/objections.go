@@ -90,11 +90,6 @@ func (s *Report) objectionOfRunning() *objection {
 	return &objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()}
 }
 
-// isAboutLoss reports whether the objection is about records that a deleted log may have.
-func (o *objection) isAboutLoss() bool {
-	return o.problem != nil && triage.IsAboutLoss(o.problem.Finding)
-}
-
 // explainDeletions gives the objections about several -delete directories one reason, which counts them.
 func explainDeletions(objections []*objection) {
 	isOther := func(o *objection) bool { return !o.isAboutDeletedPartition() || o.Refutes }
@@ -176,14 +171,8 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	return all
 }
 
-// hidesMissingPartitions reports whether a problem has switched off the search for missing partitions. That search looks up the
-// node's id in the cluster's metadata. With ZooKeeper, or beside a running broker, it uses the checkpoints instead.
 func hidesMissingPartitions(p *repair.Remedy) bool {
-	if p.Code != finding.MetaPropertiesMalformed || !p.FailsStartup || p.LogDir == nil {
-		return false
-	}
-	files := p.LogDir.Evidence
-	return files.NodeID() < 0 && files.Broker.Mode != evidence.ZooKeeper && !files.BrokerRunning
+	return p.Code == finding.MetaPropertiesMalformed && p.FailsStartup && p.LogDir != nil && triage.HidesMissingPartitions(p.LogDir.Evidence)
 }
 
 func mayBeDeletedOnPurpose(p *repair.Remedy) bool {

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -16,9 +17,9 @@ func IsLostEnd(s *store.Store, f *finding.Finding) bool {
 	return s != nil && crash.MayBeLostEnd(f) && crash.IsLostEnd(loadedPartition(s, f.File), f)
 }
 
-// LostEnds counts the logs whose ends a crash has taken, for [crash.Sentence]. Zeros or a torn batch don't count if the
+// LostEnds returns the partition directories whose logs have lost their ends in a crash. Zeros or a torn batch don't count if the
 // same file has also lost records that were flushed.
-func LostEnds(s *store.Store, findings []*finding.Finding) int {
+func LostEnds(s *store.Store, findings []*finding.Finding) []string {
 	partitions := make(map[string]bool)
 	lacksFlushed := make(map[string]bool)
 	for _, f := range findings {
@@ -31,7 +32,7 @@ func LostEnds(s *store.Store, findings []*finding.Finding) int {
 			partitions[logdir.Parent(f.File)] = true
 		}
 	}
-	return len(partitions)
+	return slices.Sorted(maps.Keys(partitions))
 }
 
 // IsUnusedSpace reports whether a rated finding only shows zeros in which no batch can have been. Such a log isn't called

@@ -22,7 +22,7 @@ import (
 func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Finding) (step advice.Step) {
 	for _, logDir := range logDirs {
 		if deleted := lastCopies(s, logDir, findings); len(deleted) > 0 {
-			return rescueOpenLogs(pathForRescue(logDir), deleted, logDir.OpenLogs().OnlyOldestAreDeleted())
+			return rescueIn(logDir, deleted)
 		}
 	}
 	if step := forWipedLogDir(s); !step.IsZero() {
@@ -52,19 +52,36 @@ func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Fi
 	return step
 }
 
-// PutDeletedLogFirst moves the worst loss to the front of a list of faults, if the next step is to save a deleted log. A fault
-// that only stops the next startup can wait, because the broker must keep running.
+// PutDeletedLogFirst moves the loss that a deleted log causes to the front of a list of faults, if the next step is to save that
+// log. Any other fault can wait, because the broker must keep running.
 func PutDeletedLogFirst(s *store.Store, list []faults.Fault) {
-	if !ForDeletedLog(s, s.Dirs(), slices.Concat(list...)).IsZero() {
+	if ForDeletedLog(s, s.Dirs(), slices.Concat(list...)).IsZero() {
+		return
+	}
+	partitions := WithDeletedLogs(s)
+	isOfDeletedLog := func(f *finding.Finding) bool {
+		return IsAboutLoss(f) && slices.Contains(partitions, filepath.Base(logdir.Parent(f.File)))
+	}
+	if !faults.PutFirst(list, isOfDeletedLog) { // the system may not show what the broker has open
 		faults.PutFirst(list, IsAboutLoss)
 	}
+}
+
+// WithDeletedLogs returns the names of the partitions of which a running broker is known to have deleted logs open.
+func WithDeletedLogs(s *store.Store) (partitions []string) {
+	for _, logDir := range s.Dirs() {
+		if logDir.Locked() {
+			partitions = append(partitions, logDir.OpenLogs().PartitionsWithDeleted()...)
+		}
+	}
+	return partitions
 }
 
 // BeforeStoppingBroker is ForDeletedLog for a command without findings whose result only a stopped broker can use.
 func BeforeStoppingBroker(s *store.Store) advice.Step {
 	for _, logDir := range s.Dirs() {
-		if open := logDir.OpenLogs(); len(open.Deleted) > 0 {
-			return rescueOpenLogs(pathForRescue(logDir), open.Deleted, open.OnlyOldestAreDeleted())
+		if deleted := logDir.OpenLogs().Deleted; len(deleted) > 0 {
+			return rescueIn(logDir, deleted)
 		}
 	}
 	return advice.Step{}
@@ -123,6 +140,35 @@ func forWipedLogDir(s *store.Store) advice.Step {
 		}
 	}
 	return advice.Step{}
+}
+
+// rescueIn is rescueOpenLogs for a log dir that still exists. It also says why a file such as NAME.log.gz is no substitute.
+func rescueIn(logDir *logdir.Dir, deleted []logdir.DeletedLog) advice.Step {
+	step := rescueOpenLogs(pathForRescue(logDir), deleted, logDir.OpenLogs().OnlyOldestAreDeleted())
+	if file := replacementOf(logDir, deleted); file != "" {
+		step.Why = "whatever wrote " + file + " has deleted the original log, and no broker loads such a file. " + text.Capitalized(step.Why)
+	}
+	return step
+}
+
+// replacementOf returns the first file that is named after one of the deleted logs, with its partition, or "".
+func replacementOf(logDir *logdir.Dir, deleted []logdir.DeletedLog) string {
+	var p *logdir.Partition
+	for _, log := range deleted {
+		partition := filepath.Base(filepath.Dir(log.Place))
+		if path := filepath.Join(logDir.Path, partition); p == nil || p.Path != path {
+			p, _ = logDir.FS().Partition(path) // the whole directory may be gone
+		}
+		if p == nil {
+			continue
+		}
+		for _, former := range p.FormerLogs() {
+			if former.ParsedName.BaseOffset == log.BaseOffset {
+				return filepath.Join(partition, former.Name)
+			}
+		}
+	}
+	return ""
 }
 
 // rescueOpenLogs returns the step for deleted logs that the broker is known to have open. mayBeIntended means that an

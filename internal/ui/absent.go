@@ -38,20 +38,24 @@ func (p *Printer) ReportMissingPartitions() {
 	p.ReportOmissions(unproven...)
 }
 
-func (p *Printer) reportLastCopies() {
+// TakeLastCopies is like TakeMissingPartitions, for the deleted logs that only a running broker still has.
+func (p *Printer) TakeLastCopies() (lastCopies []finding.Finding) {
 	absence := p.unreportedAbsence()
-	p.reportNewLosses(absence.LastCopies)
-	absence.LastCopies = nil
+	lastCopies, absence.LastCopies = absence.LastCopies, nil
+	return lastCopies
 }
 
 // reportNewLosses leaves out a partition for which the command has reported a loss by itself.
 func (p *Printer) reportNewLosses(losses []finding.Finding) {
 	losses = slices.DeleteFunc(losses, func(f finding.Finding) bool {
-		return slices.ContainsFunc(p.faults, func(shown *finding.Finding) bool {
-			return shown.Code == f.Code && logdir.Parent(shown.File) == logdir.Parent(f.File)
-		})
+		return slices.ContainsFunc(p.faults, func(shown *finding.Finding) bool { return IsSameLoss(shown, &f) })
 	})
 	if len(losses) > 0 {
 		p.Findings(losses...)
 	}
+}
+
+// IsSameLoss reports whether two findings have the same code and partition.
+func IsSameLoss(a, b *finding.Finding) bool {
+	return a.Code == b.Code && logdir.Parent(a.File) == logdir.Parent(b.File)
 }

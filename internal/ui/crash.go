@@ -2,26 +2,27 @@ package ui
 
 import (
 	"path/filepath"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// noteCrash explains the first findings about a log whose end a crash has taken. Commands that print their findings as they
-// come can't count those logs beforehand.
-func (p *Printer) noteCrash(list []finding.Finding) {
-	if p.lostEnds == nil || p.JSON() {
-		return
+// rememberCrash keeps the partitions whose ends a crash has taken, for noteCrash.
+func (p *Printer) rememberCrash(list []finding.Finding) {
+	if p.lostEnds != nil && !p.JSON() {
+		p.unnotedCrashes = append(p.unnotedCrashes, p.lostEnds(pointersTo(list))...)
 	}
-	var findings []*finding.Finding
-	for i := range list {
-		findings = append(findings, &list[i])
+}
+
+// noteCrash calls those ends normal. It must wait for the last finding, because a command that prints its findings as they
+// come may still meet real damage.
+func (p *Printer) noteCrash() {
+	if dirs := slices.Compact(slices.Sorted(slices.Values(p.unnotedCrashes))); len(dirs) > 0 {
+		p.Note("note: %s", AboutLostEnds(dirs))
 	}
-	if logs := p.lostEnds(findings); logs > 0 {
-		p.Note("note: %s", crash.Sentence(logs))
-		p.lostEnds = nil
-	}
+	p.unnotedCrashes = nil
 }
 
 // UnevenEndsNote offers --catch-up for a number of partitions whose crashed replicas end at different offsets. It is "" for none.
@@ -40,7 +41,7 @@ func AboutLostEnds(dirs []string) string {
 	for _, dir := range dirs {
 		partitions = append(partitions, filepath.Base(dir))
 	}
-	return AsSentence(crash.Sentence(len(partitions)), ".") + " This applies to " + text.FirstFew(partitions) + "."
+	return crash.Sentence(len(partitions)) + ". This applies to " + text.FirstFew(partitions)
 }
 
 // CrashLines lays out the sentence about a crash that has taken the ends of some logs, unless there are none.

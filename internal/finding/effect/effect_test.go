@@ -28,3 +28,17 @@ func TestOnlyKafkasOwnLogsHaveNoConsumers(t *testing.T) {
 		}
 	}
 }
+
+func TestRewordNamesTheReadersOfAnInternalLog(t *testing.T) {
+	for _, c := range []struct{ partition, aboutTopic, want string }{
+		{"orders-0", "consumers may hang", "consumers may hang"},
+		{"orders-0", "no consumer reads this part", "no consumer reads this part"},
+		{"__consumer_offsets-0", "consumers may hang", "coordinators may hang"},
+		{"__cluster_metadata-0", "no consumer reads this part", "nobody reads this part"},
+		{"__consumer_offsets-0", "consumers fail; read_committed consumers stop", "coordinators fail; read_committed consumers stop"},
+	} {
+		if got := ReadersOfPartition(c.partition).Reword(c.aboutTopic); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.partition, got, c.want)
+		}
+	}
+}

@@ -13,6 +13,8 @@ type Readers struct {
 	AtDamage Kind
 }
 
+var consumers = Readers{"consumers", ConsumersStop}
+
 var readersOfInternalLogs = map[string]Readers{
 	"__cluster_metadata":    {"nodes", MetadataAtRisk},
 	"__consumer_offsets":    {"coordinators", GroupsMayStop},
@@ -27,7 +29,20 @@ func ReadersOfPartition(dir string) Readers {
 	if readers, isInternal := readersOfInternalLogs[topic]; isInternal {
 		return readers
 	}
-	return Readers{"consumers", ConsumersStop}
+	return consumers
+}
+
+// AreConsumers reports whether the log is an ordinary topic's.
+func (r Readers) AreConsumers() bool { return r == consumers }
+
+// Reword makes a text about the consumers of a topic name these readers instead. What it says about read_committed consumers
+// stays, because only they use a .txnindex and the last stable offset, also in an internal topic.
+func (r Readers) Reword(aboutTopic string) string {
+	if r.AreConsumers() {
+		return aboutTopic
+	}
+	const readCommitted = "read_committed consumers"
+	return strings.NewReplacer(readCommitted, readCommitted, consumers.Name, r.Name, "no consumer reads", "nobody reads").Replace(aboutTopic)
 }
 
 // ReadersOf returns the readers of the log to which a file belongs.

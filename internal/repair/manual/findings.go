@@ -36,7 +36,7 @@ func (a Adviser) controllers() metadata.Adviser {
 // for the finding's code, unless tailorToCode has better ones.
 func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *decision.Decision {
 	d := &decision.Decision{Kind: decision.Manual, Path: path, Code: f.Code, Cause: f, RecordsAtStake: f.Records(), Warning: f.Severity < finding.Error,
-		Situation: strings.TrimSuffix(f.Message+" → "+f.Broker, " → ")}
+		Situation: strings.TrimSuffix(f.Message+" → "+f.Consequence(), " → ")}
 	// While the broker runs, nothing can be repaired. But the records of a -delete directory can be copied out.
 	if dir.Evidence.BrokerRunning && f.Code != finding.PartitionDelete {
 		d.Kind = decision.Running

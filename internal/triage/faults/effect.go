@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -11,7 +12,9 @@ import (
 func (f Fault) IsHarmless() bool { return OfIndex(f.Lead()) && stakeOf(f.Lead()) == nothing }
 
 // BriefEffect returns the worst part of the fault's effect, or "" if its title says enough.
-func (f Fault) BriefEffect() string {
+func (f Fault) BriefEffect() string { return effect.ReadersOf(f.Lead().File).Reword(f.worstEffect()) }
+
+func (f Fault) worstEffect() string {
 	// Damaged bytes that the next startup leaves in the log do harm now, and only then at a later recovery.
 	i := slices.IndexFunc(f, func(f *finding.Finding) bool { return f.Internal.EscapesRecovery })
 	lead := f[max(i, 0)]

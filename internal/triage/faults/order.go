@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/order"
 )
 
@@ -85,12 +86,19 @@ func WorstFirst(a, b *finding.Finding) int {
 // before any other file. Without such a fault, it moves the first at which startup deletes intact records.
 func putHeadlineFirst(list []Fault) {
 	stopsAtOnce := func(f *finding.Finding) bool { return f.Code == finding.MetaPropertiesMalformed && stopsStartup(f) }
-	deletesRecords := func(f *finding.Finding) bool { return recoveryDeletes(f) > 0 && !f.Internal.EscapesRecovery }
-	for _, isHeadline := range []func(*finding.Finding) bool{stopsAtOnce, stopsStartup, deletesRecords} {
+	for _, isHeadline := range []func(*finding.Finding) bool{stopsAtOnce, stopsStartup, startupDeletesRecords} {
 		if PutFirst(list, isHeadline) {
 			return
 		}
 	}
+}
+
+// startupDeletesRecords also holds if a command hasn't counted the records after damage in the metadata log, because a node
+// loads that log as after a crash.
+func startupDeletesRecords(f *finding.Finding) bool {
+	isInMetadata := effect.ReadersOf(f.File).AtDamage == effect.MetadataAtRisk
+	precedesIntactBatches := f.Code.IsUnreadable() && f.Detail.ContinueOffset != nil && !f.Detail.BeforeLogStart
+	return !f.Internal.EscapesRecovery && (recoveryDeletes(f) > 0 || isInMetadata && precedesIntactBatches)
 }
 
 // PutFirst moves the first new fault that has a certain finding to the front of a list, and reports whether there is one.

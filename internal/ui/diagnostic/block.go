@@ -9,10 +9,10 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
@@ -163,7 +163,7 @@ func messageOf(f *finding.Finding) string {
 }
 
 func (l Layout) description(f *finding.Finding) []string {
-	lines := slices.Concat(l.place("place", f), l.sentence("found", messageOf(f)), l.sentence("effect", f.Broker))
+	lines := slices.Concat(l.place("place", f), l.sentence("found", messageOf(f)), l.sentence("effect", f.Consequence()))
 	if resume := Resumption(f); resume != "" {
 		lines = append(lines, l.sentence("resume", resume)...)
 	}
@@ -177,9 +177,8 @@ func Resumption(f *finding.Finding) string {
 		return ""
 	}
 	intact := "the intact batches continue at offset " + text.Int(*next)
-	dir := partitionOf(f)
 	switch {
-	case dir.IsMetadata(), dir.Topic == topics.ConsumerOffsets.String(), dir.Topic == topics.TransactionState.String(): // only Kafka reads them
+	case !effect.ReadersOf(f.File).AreConsumers():
 		return intact
 	case f.Detail.BeforeLogStart: // a fetch from the next offset may fail as out of range
 		return "no consumer needs to skip this, because the log starts after it"

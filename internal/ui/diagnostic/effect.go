@@ -38,7 +38,7 @@ func effectKindOf(f *finding.Finding) effectKind {
 	}
 	kind.outcome = outcomeOf(f)
 	if kind.outcome == noOutcome {
-		kind.line = f.Broker
+		kind.line = f.Consequence()
 	}
 	return kind
 }

@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
@@ -22,8 +21,8 @@ func (v *rebuildView) printLostEnds() {
 	switch {
 	case len(v.lostEnds) == 0:
 	case v.Format == ui.Table:
-		v.Note("note: %s", crash.Sentence(len(v.lostEnds)))
+		v.Note("note: %s", ui.AboutLostEnds(v.lostEnds))
 	default:
-		v.Lines(v.Paragraph("", ui.AboutLostEnds(v.lostEnds))...)
+		v.Lines(v.Paragraph("", ui.AsSentence(ui.AboutLostEnds(v.lostEnds), "."))...)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage/faults"
@@ -21,6 +22,7 @@ type heldOutput struct {
 	details   []partitionDetails
 	files     []neededFile
 	segments  []*rebuild.Plan // those with a problem
+	withNotes []*rebuild.Plan // the other segments that have notes
 	failures  []error         // the errors that came without a plan
 	shortened bool            // files was printed in place of details
 
@@ -50,7 +52,7 @@ func (f neededFile) row() string {
 	if f.isWritten || f.fault == nil || len(f.fault.Detail.Harms) == 0 {
 		return row
 	}
-	return row + ": " + f.fault.Detail.Harms[0].Label()
+	return row + ": " + effect.ReadersOf(f.path).Reword(f.fault.Detail.Harms[0].Label())
 }
 
 func (f neededFile) isHarmless() bool {
@@ -77,8 +79,8 @@ func (v *rebuildView) printOrHold(plan *rebuild.Plan) {
 	hasProblem := plan.Err != nil || plan.Spared || hasDamagedLog || len(v.logFindings(plan)) > 0
 	if hasProblem {
 		v.held.segments = append(v.held.segments, plan)
-	} else {
-		v.printNotes(plan) // they come first, because they explain the settings
+	} else if len(plan.Notes) > 0 {
+		v.held.withNotes = append(v.held.withNotes, plan)
 	}
 	if v.hasFaultyLog(plan) {
 		v.held.faultyLogs = append(v.held.faultyLogs, plan)
@@ -108,6 +110,12 @@ func (v *rebuildView) printHeld(conclude func(*rebuildView)) {
 	slices.SortStableFunc(h.faultyLogs, v.compareLogs)
 	slices.SortStableFunc(h.files, compareFiles)
 	slices.SortStableFunc(h.details, func(a, b partitionDetails) int { return compareFiles(a.worst, b.worst) })
+	// The notes come first, because they explain the new files. Beside faulty logs, a dry run only advises to repair those.
+	if !v.totals.IsDryRun() || !v.listsFaultyLogs() {
+		for _, plan := range h.withNotes {
+			v.printNotes(plan)
+		}
+	}
 	inFull := func(v *rebuildView) {
 		v.printLogsAbove()
 		for _, partition := range h.details {

@@ -34,6 +34,16 @@ func (v *rebuildView) faultsOfLogs() []finding.Finding {
 	return found
 }
 
+// holdLastCopies adds the deleted logs of a running broker to the faulty logs, unless their loss is among those.
+func (v *rebuildView) holdLastCopies() {
+	known := v.faultsOfLogs()
+	for _, lastCopy := range v.TakeLastCopies() {
+		if !slices.ContainsFunc(known, func(f finding.Finding) bool { return ui.IsSameLoss(&f, &lastCopy) }) {
+			v.held.lostPartitions = append(v.held.lostPartitions, lastCopy)
+		}
+	}
+}
+
 // listsFaultyLogs reports whether the logs get the entries that sanity-check gives them. In a pipe, each gets a line instead.
 func (v *rebuildView) listsFaultyLogs() bool {
 	hasAny := len(v.held.faultyLogs)+len(v.held.lostPartitions) > 0

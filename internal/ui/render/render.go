@@ -80,7 +80,7 @@ func sentence(f *finding.Finding) string {
 		s = at + ": " + s
 	}
 	if f.Broker != "" { // what a broker does about the problem
-		s += "; effect: " + f.Broker
+		s += "; effect: " + f.Consequence()
 	}
 	return text.Quote(s)
 }

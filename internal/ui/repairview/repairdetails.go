@@ -18,6 +18,9 @@ import (
 func (v planView) details(steps []*planned.Step) {
 	p := v.p
 	stepTable(p, v.Plan, steps)
+	if v.result.LeavesDecisions {
+		p.Lines("", "The plan doesn't cover the following, which you can deal with after it:")
+	}
 	v.decisions()
 	for _, step := range v.Together() {
 		if !p.FromArchive {
@@ -66,11 +69,12 @@ func (v planView) decisions() {
 			continue // the table has the fault, and the screen ends with this advice
 		}
 		if d == v.result.Advised && len(group) == 1 {
-			advisedDecision(p, d)
+			advisedDecision(p, d, v.result.Next)
 			continue
 		}
-		isInChoice := v.result.MakesDecisions && !d.Warning
-		isAsked := d.IsAskedBy(v.result.Question) || d.IsAskedBy(v.result.Postponed) || isInChoice
+		isPlainLoss := d.Kind == decision.Lost && d.AnswerFlags != nil
+		isInChoice := !d.Warning && (v.result.MakesDecisions || v.result.BeginsWithLoss && isPlainLoss)
+		isAsked := d.IsAskedBy(v.result.Question) || d.IsAskedBy(v.result.Postponed) || isInChoice || v.result.PutsOff(d)
 		showsNoChoice := isAsked || len(d.Choices) < 2
 		title := asChoice // the label is "decide", or "problem" with asProblem
 		if showsNoChoice {
@@ -82,7 +86,7 @@ func (v planView) decisions() {
 			groupSituation(p, v.Plan, group, title)
 		}
 		if !isAsked {
-			decisionChoices(p, v.inOrderOfSteps(group.Combined()))
+			decisionChoices(p, group.Combined())
 		}
 	}
 	v.transactionTable(transactions)
@@ -92,15 +96,6 @@ func (v planView) decisions() {
 		p.Lines(statusview.AboutAborts(p, answer)...)
 	}
 	printSeeminglyStray(p, seeminglyStray)
-}
-
-// inOrderOfSteps keeps a recommendation from competing with the command that ends the screen.
-func (v planView) inOrderOfSteps(d *decision.Decision) *decision.Decision {
-	if v.stage == previewed && len(v.Steps) > 0 && v.result.PutsOff(d) {
-		d = new(*d)
-		d.Advice = "apply the plan, and then " + d.ShortAdvice
-	}
-	return d
 }
 
 // repairRemarks says what the plan doesn't cover, and what is normal but may be unwanted.

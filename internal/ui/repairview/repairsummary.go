@@ -27,6 +27,8 @@ func (v planView) headline() []string {
 	mayLoseAtStartup := func(d *decision.Decision) bool { return d.Expiring == nil }
 	var sentence string
 	switch {
+	case v.result.SavesDeletedLog:
+		sentence = "don't stop the broker, because it may have the last copy of a deleted log"
 	case len(v.Steps) > 0, v.result.EndsTransactions:
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": " + v.stepsSummary()
 	case len(v.Losses) > 0: // an interrupted repair has given up records
@@ -152,6 +154,9 @@ func (v planView) remarks() (lines []string) {
 		add("risk", statusview.IncompleteText(incomplete))
 	}
 	add("risk", statusview.LockedOutText(status.LockedOutObjectsOf(v.Facts(), status.Verbatim)))
+	if v.result.UncheckedPartitions != "" {
+		lines = append(lines, text.Wrap("  ", "    ", "Not checked: "+v.result.UncheckedPartitions+".", v.p.Width())...)
+	}
 	return lines
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
@@ -15,6 +16,8 @@ import (
 func (v statusView) addAdvice(l *layout) {
 	var costs []string
 	switch {
+	case v.next.MetadataIsAnswer:
+		costs = v.p.Paragraph("", "The metadata must be rebuilt from the other logs, so repair those first. Then run status again.")
 	case v.next.Reason == "":
 	case v.Live: // the answer only says that the broker is running
 		l.cause = required(ui.Labelled("problem", v.next.Reason, v.p.Width()))
@@ -81,28 +84,22 @@ func LastResortLines(p *ui.Printer, groups []decision.Group) []string {
 // CostLines says what the suggested repair means beyond the table.
 func CostLines(p *ui.Printer, next status.Advice) []string {
 	var sentences []string
-	if len(next.GivesUp) > 0 {
+	if offersBackup := len(next.Step.Safer) > 0; len(next.GivesUp) > 0 && !offersBackup {
 		sentences = append(sentences, "If a backup has the lost records, add --from DIR to the repair below.")
 	}
 	if partitions := leftUnfixed(next); partitions != nil {
 		sentences = append(sentences, "The repair below doesn't fix "+text.FirstFew(partitions)+", so run status again after it.")
-	}
-	if len(next.LeavesMisnamed) > 0 {
-		log := next.LeavesMisnamed[0]
-		sentences = append(sentences, "The missing records of "+log.Partition+" may be in "+text.Quote(log.Name)+".")
 	}
 	return append(p.Paragraph("", strings.Join(sentences, " ")), p.CostLines(next.Costs.BesideLosses())...)
 }
 
 // leftUnfixed returns the partitions that still lack records after the suggested repair.
 func leftUnfixed(next status.Advice) (partitions []string) {
+	if next.LeavesMetadata && !next.MetadataIsAnswer { // otherwise it has its own sentence
+		partitions = append(partitions, evidence.MetadataDir)
+	}
 	for _, l := range next.LeavesMissing {
 		partitions = append(partitions, l.Partition)
-	}
-	for _, log := range next.LeavesMisnamed {
-		if !slices.Contains(partitions, log.Partition) {
-			partitions = append(partitions, log.Partition)
-		}
 	}
 	return partitions
 }

@@ -47,12 +47,23 @@ func (v statusView) answer(how paint.Style, statement string, remarks ...string)
 func (v statusView) yes() []string {
 	limits := v.limitsOfYes()
 	switch {
+	case v.Running != nil && v.Stopped != nil:
+		return v.answer(paint.Bold, "yes, but only "+v.nodes(v.Stopped), append(limits, "Already running: "+v.nodes(v.Running))...)
 	case v.Unchosen > 0:
 		return v.answer(paint.Bold, "yes, for the selected partitions", limits...)
 	case limits != nil, v.Expiring.Partitions > 0:
 		return v.answer(paint.Bold, "yes", limits...)
 	}
 	return v.answer(paint.Green, "yes")
+}
+
+// nodes returns words such as "brokers 1 and 2".
+func (v statusView) nodes(ids []int32) string {
+	var numbers []string
+	for _, id := range ids {
+		numbers = append(numbers, text.Int(id))
+	}
+	return text.Plural(len(ids), v.nodeKind()) + " " + text.List(numbers, "and")
 }
 
 // limitsOfYes says what a yes doesn't cover.

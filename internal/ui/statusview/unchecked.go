@@ -8,13 +8,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-const missingPartitions = "whether partitions are missing (needs meta.properties)"
-
 // uncheckedLine names in a few words what a screen doesn't cover, or returns nil.
 func uncheckedLine(s *status.Screen, width int) []string {
 	var parts []string
-	if s.MissingUnchecked {
-		parts = append(parts, missingPartitions)
+	if s.MissingUnchecked != "" {
+		parts = append(parts, s.MissingUnchecked)
 	}
 	if !s.Full && !s.TriedFull {
 		parts = append(parts, "closed segments (--full)")
