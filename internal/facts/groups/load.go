@@ -91,14 +91,18 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 		}
 	}
 	hasSingleFiles := slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.File != nil })
-	im := newImage(s.Version())
-	im.historyOf = o.History
 	hasReadWholeLogs := o.At == typed.Newest && !hasSingleFiles
-	visitor := im.visitor(o.At, hasReadWholeLogs, report).Assessed(o.Assessor, o.At)
-	if o.Tapped != nil {
-		visitor.Has = func(log *topiclog.Log) bool { return o.Tapped.moveInto(im, log) }
+	var im *image
+	begin := func(report func(finding.Finding)) topiclog.Visitor {
+		im = newImage(s.Version())
+		im.historyOf = o.History
+		visitor := im.visitor(o.At, hasReadWholeLogs, report).Assessed(o.Assessor, o.At)
+		if o.Tapped != nil {
+			visitor.Has = func(log *topiclog.Log) bool { return o.Tapped.moveInto(im, log) }
+		}
+		return visitor
 	}
-	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, visitor)
+	partitions, readErr := topiclog.ReplayBest(ctx, logs, o.At.Offset, begin, report)
 	if errors.Is(readErr, topiclog.ErrManyPartitions) {
 		return nil, readErr
 	}

@@ -7,10 +7,11 @@ import "github.com/kafsck/kafsck/internal/logdir"
 const QuickLimit = 4 << 20
 
 // ExceedsQuickLimit reports whether some logs are larger than that together.
-func ExceedsQuickLimit(logs []logdir.Entry) bool {
-	var size int64
+func ExceedsQuickLimit(logs []logdir.Entry) bool { return sizeOf(logs) > QuickLimit }
+
+func sizeOf(logs []logdir.Entry) (size int64) {
 	for _, log := range logs {
 		size += log.Size
 	}
-	return size > QuickLimit
+	return size
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // Logs finds the partitions of some of Kafka's internal topics, such as __consumer_offsets, in the targets. It returns
-// one Log for each partition, whose Source has the files of the replica that is furthest ahead. A log dir may lack
-// these topics, as long as another target has one.
+// one Log for each partition, whose Source has the files of the replica that is furthest ahead, whatever the order of the
+// targets. A log dir may lack these topics, as long as another target has one.
 func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic) ([]Log, error) {
 	if err := checkSameCluster(targets); err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 			}
 			errs = append(errs, err)
 			for _, s := range sources {
-				logs = add(ctx, logs, Log{Topic: topic, Source: s})
+				logs = add(logs, Log{Topic: topic, Source: s})
 			}
 		}
 		switch {
@@ -46,6 +46,7 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 	if hadPartition := slices.ContainsFunc(errs, logdir.IsDeletedByBroker); len(logs) == 0 && !hadPartition {
 		errs = append(errs, emptyLogDirErrs...)
 	}
+	logs = furthestAhead(ctx, logs)
 	slices.SortStableFunc(logs, func(a, b Log) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Source.Partition, b.Source.Partition))
 	})
@@ -66,18 +67,40 @@ func checkSameCluster(targets []*logdir.Target) error {
 	return nil
 }
 
-// add adds a log to the list. If the list already has its partition, add keeps the replica that is further ahead.
-func add(ctx context.Context, logs []Log, log Log) []Log {
-	i := slices.IndexFunc(logs, func(l Log) bool { return l.Source.Name == log.Source.Name })
+// add adds a replica to the list. Single segments of one replica, as from the pattern *.log, are joined.
+func add(replicas []Log, log Log) []Log {
+	s := &log.Source
+	i := slices.IndexFunc(replicas, func(l Log) bool {
+		return l.Source.isSingleFile && s.isSingleFile && l.Source.partition.Path == s.partition.Path
+	})
 	if i < 0 {
-		return append(logs, log)
+		return append(replicas, log)
 	}
-	switch old, s := &logs[i].Source, &log.Source; {
-	case old.isSingleFile && s.isSingleFile && old.partition.Path == s.partition.Path: // segments of one replica, as from the pattern *.log
-		at := sort.Search(len(old.Logs), func(i int) bool { return old.Logs[i].ParsedName.BaseOffset > s.Logs[0].ParsedName.BaseOffset })
-		old.Logs = slices.Insert(old.Logs, at, s.Logs...)
-	case EndOf(ctx, s.partition).After(EndOf(ctx, old.partition)):
-		*old = *s
+	old := &replicas[i].Source
+	at := sort.Search(len(old.Logs), func(i int) bool { return old.Logs[i].ParsedName.BaseOffset > s.Logs[0].ParsedName.BaseOffset })
+	old.Logs = slices.Insert(old.Logs, at, s.Logs...)
+	return replicas
+}
+
+// furthestAhead keeps one replica of each partition. If several are equally far ahead, it keeps the largest, because that one
+// has lost the least to compaction or to an accident, and the others become its spares.
+func furthestAhead(ctx context.Context, replicas []Log) (logs []Log) {
+	slices.SortStableFunc(replicas, func(a, b Log) int {
+		x, y := &a.Source, &b.Source
+		return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(sizeOf(y.Logs), sizeOf(x.Logs)), cmp.Compare(x.Path, y.Path))
+	})
+	for _, replica := range replicas {
+		if len(logs) == 0 || logs[len(logs)-1].Source.Name != replica.Source.Name {
+			logs = append(logs, replica)
+			continue
+		}
+		best := &logs[len(logs)-1]
+		switch end, bestEnd := EndOf(ctx, replica.Source.partition), EndOf(ctx, best.Source.partition); {
+		case end.After(bestEnd):
+			*best = replica
+		case !bestEnd.After(end):
+			best.spares = append(best.spares, replica.Source)
+		}
 	}
 	return logs
 }

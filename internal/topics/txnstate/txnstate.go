@@ -68,17 +68,32 @@ type Result struct {
 }
 
 // Load reads the transactional ids up to the offset or time in at. The targets are log directories, or partitions
-// or logs of __transaction_state. It calls finding for damage, as assessed by a unless that is nil. If something can't be
+// or logs of __transaction_state. It calls report for damage, as assessed by a unless that is nil. If something can't be
 // read, it returns the rest together with the error.
-func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, a logcheck.Assessor, finding func(finding.Finding)) (*Result, error) {
+func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, a logcheck.Assessor, report func(finding.Finding)) (*Result, error) {
 	logs, err := topiclog.Logs(ctx, targets, topics.TransactionState)
 	logs = slices.DeleteFunc(logs, func(l topiclog.Log) bool { return len(l.Source.Logs) == 0 })
-	result := &Result{}
+	var result *Result
+	begin := func(report func(finding.Finding)) topiclog.Visitor {
+		result = &Result{}
+		return visitorOf(result, logs, at, report).Assessed(a, at)
+	}
+	done, readErr := topiclog.ReplayBest(ctx, logs, at.Offset, begin, report)
+	if errors.Is(readErr, topiclog.ErrManyPartitions) { // an offset was given, but it only has a meaning in one partition
+		return nil, readErr
+	}
+	result.Partitions = done
+	result.age(at.Time)
+	return result, errors.Join(err, readErr)
+}
+
+// visitorOf returns what adds the states in some logs to a result, up to a moment.
+func visitorOf(result *Result, logs []topiclog.Log, at typed.Moment, report func(finding.Finding)) topiclog.Visitor {
 	states := map[string]State{} // of one partition
 	logIndex := 0
 	hasStopped := false // a coordinator ignores the rest of a partition after a record that it can't decode
-	done, readErr := topiclog.Replay(ctx, logs, at.Offset, topiclog.Visitor{
-		Finding: finding,
+	return topiclog.Visitor{
+		Finding: report,
 		Record: func(r *topiclog.Record) {
 			switch {
 			case r.Timestamp > at.Time: // after the requested time
@@ -106,13 +121,7 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, a logc
 			hasStopped = false
 			logIndex++
 		},
-	}.Assessed(a, at))
-	if errors.Is(readErr, topiclog.ErrManyPartitions) { // an offset was given, but it only has a meaning in one partition
-		return nil, readErr
 	}
-	result.Partitions = done
-	result.age(at.Time)
-	return result, errors.Join(err, readErr)
 }
 
 func stateOf(r *topiclog.Record) State {
