@@ -277,10 +277,6 @@ func (h mishap) logWithAccident(logs []string) string {
 	return logs[i]
 }
 
-// isMetadata reports whether the partition is the metadata log. Only its snapshots show whether a gap matters, so none is
-// the fault of a single log.
-func (h mishap) isMetadata() bool { return filepath.Base(h.partition) == metadataDir }
-
 // checkModes compares the exit code of each mode with that of sanity-check.
 func (h mishap) checkModes(modes []mode) {
 	ofPartition := 0
@@ -288,7 +284,7 @@ func (h mishap) checkModes(modes []mode) {
 		want, found := exitAndOutput(h.T, "sanity-check", in.paths...)
 		if !in.isFiles {
 			ofPartition = want
-		} else if (want == 3) != (ofPartition == 3) && !h.isMetadata() {
+		} else if (want == 3) != (ofPartition == 3) {
 			h.Errorf("sanity-check exits with %d for the partition, but with %d for all its logs:\n%s", ofPartition, want, found)
 		}
 		for _, m := range modes {

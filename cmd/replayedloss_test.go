@@ -1,103 +1,149 @@
 package cmd_test
 
 import (
-	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// seedOf returns the seed of drawMishap for an accident in a situation.
-func seedOf(accidentName, situationName string) uint64 {
-	situation := slices.IndexFunc(situations, func(s surroundings) bool { return s.name == situationName })
-	return uint64(situation*len(accidents) + slices.IndexFunc(accidents, func(a accident) bool { return a.name == accidentName }))
+// These tests are about losses in Kafka's own topics, which have other evidence than ordinary ones.
+
+const (
+	batchesPerSegment = 4
+	drawnSegments     = 6
+)
+
+// drawCoordinatorLog returns a partition in which three producers write one record in transactions of any length. Each batch has
+// one offset.
+func drawCoordinatorLog(seed uint64, topic string, record batchtest.Record) *batchtest.Partition {
+	dice := rand.New(rand.NewPCG(seed, 2))
+	p := &batchtest.Partition{Topic: topic}
+	var sequences [3]int32
+	var isOpen [3]bool
+	for offset := range int64(drawnSegments * batchesPerSegment) {
+		if offset%batchesPerSegment == 0 {
+			p.Segments = append(p.Segments, batchtest.NewSegment(offset))
+		}
+		id, time := dice.Int64N(3), 1_800_000_000_000+offset
+		b := batchtest.Marker(offset, time, id, 0, true, 0)
+		if isOpen[id] = !isOpen[id] || dice.IntN(3) == 0; isOpen[id] {
+			b = batchtest.NewBatch(offset, time, record).WithProducer(id, 0, sequences[id]).WithAttributes(batchtest.AttrTransactional)
+			sequences[id]++
+		}
+		p.Segments[len(p.Segments)-1].Add(b)
+	}
+	return p
 }
 
-func TestAReplayIgnoresALossAfterItsMoment(t *testing.T) {
-	// timeOf returns the time of a drawn batch that begins at an offset.
-	timeOf := func(offset int64) string {
-		return time.UnixMilli(1_700_000_000_000 + offset).UTC().Format(time.RFC3339Nano)
+// writeCleaned writes a partition into the log dir of a stopped broker, whose cleaner has passed all closed segments.
+func writeCleaned(t *testing.T, p *batchtest.Partition) (dir string) {
+	logDir := t.TempDir()
+	dir, err := p.Write(logDir)
+	cleaned := batchtest.TopicPartitionOffset{Topic: p.Topic, Offset: (drawnSegments - 1) * batchesPerSegment}
+	must(t, err, os.WriteFile(filepath.Join(logDir, "cleaner-offset-checkpoint"), batchtest.OffsetCheckpoint(cleaned), 0o644))
+	makeZooKeeperBroker(t, logDir)
+	return dir
+}
+
+func emptyFiles(t *testing.T, dir string, base int64, suffixes ...string) {
+	for _, suffix := range suffixes {
+		must(t, os.Truncate(filepath.Join(dir, batchtest.FileName(base, suffix)), 0))
 	}
-	for _, r := range replays {
-		for _, accidentName := range []string{"a closed log without its last batches", "a torn closed log"} {
-			h := drawMishap(t, seedOf(accidentName, "stopped"), r.topic, &r.record)
-			for moment, want := range map[string]int{
-				fmt.Sprint(h.offset - 1): 0, fmt.Sprint(h.offset): 3, timeOf(h.bases[1] - 10): 0, timeOf(h.offset): 3,
-			} {
-				if exit, said := exitAndOutput(t, r.mode.line+" --at "+moment, h.partition); exit != want {
-					t.Errorf("%s --at %s exits with %d, and the loss begins at %d:\n%s", r.mode.line, moment, exit, h.offset, said)
+}
+
+func TestALostMarkerFailsTheReadersOfACompactedLog(t *testing.T) {
+	exits := map[int]int{}
+	for seed := range fixture.Seeds(t, 24) {
+		dir := writeCleaned(t, drawCoordinatorLog(seed, replays[0].topic, replays[0].record))
+		base := int64(1+seed%(drawnSegments-2)) * batchesPerSegment
+		if isRemoved := seed/drawnSegments%2 == 0; isRemoved {
+			removeMatching(t, dir, batchtest.FileName(base, ".*"))
+		} else {
+			emptyFiles(t, dir, base, ".log", ".index", ".timeindex")
+		}
+		want, found := exitAndOutput(t, "sanity-check", dir)
+		exits[want]++
+		logs, _ := filepath.Glob(filepath.Join(dir, "*.log"))
+		for _, line := range []string{"groups", "dump", "dump --summary"} {
+			if exit, said := exitAndOutput(t, line, dir); exit != want {
+				t.Errorf("seed %d: %s exits with %d:\n%s\nbut sanity-check with %d:\n%s", seed, line, exit, said, want, found)
+			}
+		}
+		for _, line := range []string{"groups", "dump"} {
+			if exit, said := exitAndOutput(t, line, logs...); exit != want {
+				t.Errorf("seed %d: %s of all logs exits with %d:\n%s\nbut sanity-check with %d:\n%s", seed, line, exit, said, want, found)
+			}
+		}
+	}
+	if exits[0] == 0 || exits[3] == 0 {
+		t.Errorf("the seeds need gaps with and without a proof, but the exit codes are %v", exits)
+	}
+}
+
+func TestTheBetterReplicaIsReplayedInAnyOrder(t *testing.T) {
+	const base = 2 * batchesPerSegment
+	logName := batchtest.FileName(base, ".log")
+	faults := map[string]func(dir string){
+		"a hole": func(dir string) { must(t, os.Remove(filepath.Join(dir, logName))) },
+		"damage that makes the log larger": func(dir string) {
+			log, err := os.ReadFile(filepath.Join(dir, logName))
+			must(t, err, os.WriteFile(filepath.Join(dir, logName), append(batchtest.Noise(1, 100), log...), 0o644))
+		},
+	}
+	for _, r := range replays[:2] {
+		for name, apply := range faults {
+			p := drawCoordinatorLog(1, r.topic, r.record)
+			faulty, intact := writeCleaned(t, p), writeCleaned(t, p)
+			apply(faulty)
+			if exit, said := exitAndOutput(t, r.mode.line, faulty); exit != 3 {
+				t.Errorf("%s, %s: the replica alone gives %d:\n%s", r.mode.line, name, exit, said)
+			}
+			_, want := exitAndOutput(t, r.mode.line, intact)
+			for _, paths := range [][]string{{faulty, intact}, {intact, faulty}} {
+				if exit, said := exitAndOutput(t, r.mode.line, paths...); exit != 0 || said != want {
+					t.Errorf("%s, %s: exit %d:\n%s\nwant:\n%s", r.mode.line, name, exit, said, want)
 				}
 			}
 		}
 	}
 }
 
-func TestAReplayReportsAnEmptiedLogAtItsMoment(t *testing.T) {
-	for _, r := range replays {
-		for lost := range 2 {
-			h := drawMishap(t, seedOf("nothing", "stopped"), r.topic, &r.record)
-			base := h.bases[lost]
-			batches := h.batches[base]
-			cutLog(h.victim, base, len(batches), 0)
-			last := batches[len(batches)-1]
-			for _, moment := range []string{fmt.Sprint(base), fmt.Sprint(last.BaseOffset), time.UnixMilli(last.MaxTimestamp).UTC().Format(time.RFC3339Nano)} {
-				if exit, said := exitAndOutput(t, r.mode.line+" --at "+moment, h.partition); exit != 3 {
-					t.Errorf("%s --at %s exits with %d, although the log at %d is emptied:\n%s", r.mode.line, moment, exit, base, said)
-				}
-			}
+// A replica that lags would give outdated offsets without any warning.
+func TestAFaultyReplicaIsReplayedIfTheOthersAreBehind(t *testing.T) {
+	p := drawCoordinatorLog(1, replays[0].topic, replays[0].record)
+	ahead := writeCleaned(t, p)
+	removeMatching(t, ahead, batchtest.FileName(batchesPerSegment, ".log"))
+	p.Segments = p.Segments[:drawnSegments-1]
+	behind := writeCleaned(t, p)
+	for _, paths := range [][]string{{ahead, behind}, {behind, ahead}} {
+		if exit, said := exitAndOutput(t, "groups", paths...); exit != 3 {
+			t.Errorf("exit %d:\n%s", exit, said)
 		}
 	}
 }
 
-func TestOffsetsBeforeTheFirstLogAreLostUnlessRetentionTookThem(t *testing.T) {
-	r := replays[0]
-	for removed, isLoss := range map[string]bool{".log": true, ".*": false} {
-		h := drawMishap(t, seedOf("nothing", "stopped"), r.topic, &r.record)
-		removeMatching(t, h.partition, batchtest.FileName(h.bases[0], removed))
-		if !isLoss {
-			must(t, os.RemoveAll(filepath.Join(h.partition, "leader-epoch-checkpoint")))
+func TestATimeIndexProvesThatTheMetadataLogHasLostItsEnd(t *testing.T) {
+	metadata := replays[2]
+	p := &batchtest.Partition{Topic: metadata.topic, Files: map[string][]byte{batchtest.FileName(6, ".snapshot"): nil}}
+	for _, base := range []int64{0, 3} {
+		segment := batchtest.NewSegment(base)
+		for offset := base; offset < base+3; offset++ {
+			segment.Add(batchtest.NewBatch(offset, 1_800_000_000_000+offset, metadata.record))
 		}
-		for _, line := range []string{"dump --offset", "dump --to-offset", "groups --at"} {
-			if exit, said := exitAndOutput(t, fmt.Sprint(line, " ", h.bases[1]-1), h.partition); (exit == 3) != isLoss {
-				t.Errorf("%s exits with %d without the first %s:\n%s", line, exit, removed, said)
-			}
-		}
+		p.Segments = append(p.Segments, segment)
 	}
-}
-
-func TestAReplayNeedsOneReplicaOfAPartition(t *testing.T) {
-	r := replays[0]
-	intact := filepath.Dir(drawMishap(t, seedOf("nothing", "stopped"), r.topic, &r.record).partition)
-	lacking := t.TempDir()
-	must(t, fixture.CopyTree(lacking, intact))
-	checkpoint := batchtest.OffsetCheckpoint(
-		batchtest.TopicPartitionOffset{Topic: r.topic, Offset: 1},
-		batchtest.TopicPartitionOffset{Topic: r.topic, Partition: 1, Offset: 30},
-	)
-	for _, name := range []string{"recovery-point-offset-checkpoint", "replication-offset-checkpoint"} {
-		must(t, os.WriteFile(filepath.Join(lacking, name), checkpoint, 0o644))
-	}
-	if exit, said := exitAndOutput(t, r.mode.line, lacking); exit != 3 || !strings.Contains(said, r.topic+"-1") {
-		t.Errorf("without a replica, exit %d:\n%s", exit, said)
-	}
-	must(t, os.Rename(filepath.Join(intact, r.topic+"-0"), filepath.Join(intact, r.topic+"-1")))
-	if exit, said := exitAndOutput(t, r.mode.line, lacking, intact); exit != 0 {
-		t.Errorf("with a replica, exit %d:\n%s", exit, said)
-	}
-}
-
-func TestSalvageNamesAnUnfinishedBatchButNoUnusedSpace(t *testing.T) {
-	for accidentName, isNamed := range map[string]bool{"an unfinished write": true, "preallocated space": false} {
-		h := drawMishap(t, seedOf(accidentName, "killed"), "drawn", nil)
-		exit, said := exitAndOutput(t, "salvage --out-dir "+newPath, h.partition)
-		if exit != 0 || strings.Contains(said, "left out bytes") != isNamed {
-			t.Errorf("%s: exit %d:\n%s", accidentName, exit, said)
+	dir, err := p.Write(t.TempDir())
+	must(t, err)
+	emptyFiles(t, dir, 3, ".log", ".index")
+	for line, want := range map[string]int{"sanity-check": 3, "dump": 3, "cluster": 3, "cluster --at 4": 3, "cluster --at 2": 0} {
+		exit, said := exitAndOutput(t, line, dir)
+		if isLoss := strings.Contains(said, "records-missing"); exit != want || isLoss != (want == 3) {
+			t.Errorf("%s exits with %d:\n%s", line, exit, said)
 		}
 	}
 }

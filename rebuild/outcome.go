@@ -27,7 +27,7 @@ func (run *partitionRun) addLacks(plan *Plan, s *scan) {
 	if !isTarget || !isReadToEnd {
 		return
 	}
-	for _, lack := range assess.In(run.store).MissingBeside(run.partition, s.segment.Log, s.endOffset, offsets.All) {
+	for _, lack := range assess.In(run.store).MissingBeside(run.partition, s.segment.Log, s.end, offsets.All) {
 		if !slices.ContainsFunc(plan.Lost, func(f finding.Finding) bool { return f.Offset == lack.Offset }) {
 			plan.Lost = append(plan.Lost, lack)
 		}

@@ -19,50 +19,15 @@ import (
 //
 // The BaseOffset in a snapshot's name is the offset up to which it covers the log.
 
-// metadataStart reports a metadata log that begins after offset 0 and after
-// every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log
-// begins with its first segment: a controller opens it with log start 0 and
-// ignores log-start-offset-checkpoint. As in Kafka, only the names of the
-// snapshots matter.
+// metadataStart reports the offsets that a metadata log lacks before its first batch. No batch precedes that gap, so the
+// check of the batches doesn't see it.
 func (p *partitionCheck) metadataStart() {
 	if !p.listing.ParsedName.IsMetadata() {
 		return
 	}
-	i := slices.IndexFunc(p.listing.Segments, func(s logdir.Segment) bool { return s.Log != nil })
-	if i < 0 {
-		return
+	if f := evidence.MetadataGapAtStart(p.listing); f != nil {
+		p.report.add(*f)
 	}
-	log := &p.listing.Segments[i]
-	reached := int64(0)
-	for _, e := range p.listing.KRaftSnapshots {
-		reached = max(reached, e.ParsedName.BaseOffset)
-	}
-	if reached >= log.BaseOffset {
-		p.reportEmptyMetadataHead(reached)
-		return
-	}
-	f := finding.At(finding.MetadataGap, log.Log.Path)
-	f.Position, f.EndPosition = 0, 0
-	f.Offset, f.LastOffset = reached, log.BaseOffset-1
-	f.Message = fmt.Sprintf("offsets %d to %d are missing: the log begins at %d, and no checkpoint covers them", reached, log.BaseOffset-1, log.BaseOffset)
-	f.Broker = "the node does not start: IllegalStateException, Inconsistent snapshot state"
-	f.Detail.LogStart = new(log.BaseOffset)
-	p.report.add(f)
-}
-
-// reportEmptyMetadataHead reports the offsets from reached on that only empty logs cover. No batch precedes that gap, so
-// the check of the batches doesn't see it.
-func (p *partitionCheck) reportEmptyMetadataHead(reached int64) {
-	logs := p.listing.Logs()
-	first := slices.IndexFunc(logs, func(log logdir.Entry) bool { return log.Size > 0 })
-	if first <= 0 || reached >= logs[first].ParsedName.BaseOffset {
-		return
-	}
-	f := finding.At(finding.MetadataGap, logs[first].Path)
-	f.Position, f.EndPosition = 0, 0
-	f.Offset, f.LastOffset = reached, logs[first].ParsedName.BaseOffset-1
-	f.Message = fmt.Sprintf("offsets %d to %d are missing: the earlier logs are empty, and no checkpoint covers them", f.Offset, f.LastOffset)
-	p.report.add(f)
 }
 
 var (

@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -106,25 +105,12 @@ func (a Assessor) lacksWithoutLog(p *logdir.Partition, withDoubts bool) Lacks {
 	if len(p.AfterSwaps().Logs()) > 0 || p.Unread() != nil {
 		return nil
 	}
-	lacks := a.missingInGap(p, offsets.All, offsets.All)
+	lacks := a.missingInGap(p, offsets.All, offsets.All, false)
 	if withDoubts {
 		return lacks
 	}
 	return lacks.Proved()
 }
-
-// RateNoLog rates the error of a command that can't work on a partition because it has no .log. If records are lost there,
-// that is damage instead of a failure.
-func (a Assessor) RateNoLog(p *logdir.Partition, err error) error {
-	if p != nil && len(a.lacksWithoutLog(p, false)) > 0 {
-		return lostLogsError{err}
-	}
-	return err
-}
-
-type lostLogsError struct{ error }
-
-func (lostLogsError) Outcome() outcome.Outcome { return outcome.Damage }
 
 // lastCopies finds the deleted logs that a running broker still has open. If they were the oldest ones, the remaining files
 // look as they do after retention, so nothing else proves the loss without a wait. A named file depends on no other log.

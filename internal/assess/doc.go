@@ -10,6 +10,8 @@
 //
 // A reader that can't use Scan, because it reads in parallel or corrects batches, calls its two halves: [Assessor.Rate] for each
 // finding, and [Assessor.MissingBeside] for each log. One that looks for particular offsets asks [Assessor.MissingIn].
+// Zeros at the end of a log raise two further questions: whether a batch before them may be shown ([Assessor.IsTornBeforeZeros]),
+// and whether they prove a power cut ([Assessor.ZerosAtEnd]).
 //
 // # Named logs
 //

@@ -17,27 +17,13 @@ import (
 // Only the other files of the partition show the loss. This file gives a command that reads single
 // segments the same answer as a check of the whole partition.
 
-// PartitionState returns what all files of a partition show together. The error is about files that could not be read.
-func (a Assessor) PartitionState(p *logdir.Partition, known evidence.Known) (*evidence.PartitionState, error) {
-	state, err := a.store.Evidence(p).Partition(p, known)
-	// Within the log, compaction could explain the offsets that may be missing, unless the user has ruled that out. The
-	// metadata can't do so, because it doesn't show what the policy was earlier.
-	for i := range state.Findings {
-		f := &state.Findings[i]
-		if f.Code == finding.RecordsUncertain && f.LastOffset < state.EndOffset && a.store.PolicyFromFlag() == evidence.PolicyDelete {
-			f.Severity = finding.Warning
-		}
-	}
-	return state, err
-}
-
 // Lacks are findings about offsets that a partition has lost or may have lost, in the order of their offsets.
 type Lacks []finding.Finding
 
 // Proved returns the findings about offsets that are known to be lost.
 func (l Lacks) Proved() (proved Lacks) {
 	for _, f := range l {
-		if f.Code == finding.RecordsMissing {
+		if f.Code.IsProvedLack() {
 			proved = append(proved, f)
 		}
 	}
@@ -53,16 +39,29 @@ func (l Lacks) overlapping(span offsets.Span) Lacks {
 // MissingIn returns the findings with which sanity-check fails because a partition lacks offsets in a range. It reads
 // the cluster's metadata and the end of every log, so call it only for offsets that no batch has.
 func (a Assessor) MissingIn(p *logdir.Partition, span offsets.Span) Lacks {
-	found := a.lacksOf(lacksKey{path: p.Path})
+	return a.lacksIn(lacksKey{path: p.Path}, span)
+}
+
+func (a Assessor) lacksIn(key lacksKey, span offsets.Span) Lacks {
+	found := a.lacksOf(key)
 	if found.unexplained.Touches(span) { // only these need a search for traces of compaction
-		found = a.lacksOf(lacksKey{path: p.Path, withDoubts: true})
+		key.withDoubts = true
+		found = a.lacksOf(key)
 	}
 	return found.lacks.overlapping(span)
 }
 
-// MissingBeside returns what is missing of the wanted offsets next to a log that was read up to the offset end. If all logs of a
+// LogEnd is what a reader knows about the end of a log.
+type LogEnd struct {
+	// Offset is the one after the last batch.
+	Offset int64
+	// Open may be nil. In a compacted topic, a lost marker of these transactions can be the only proof that a gap is a loss.
+	Open evidence.OpenTransactions
+}
+
+// MissingBeside returns what is missing of the wanted offsets next to a log that was read up to its end. If all logs of a
 // partition are read, each finding is returned once. It costs nothing unless there is a gap.
-func (a Assessor) MissingBeside(p *logdir.Partition, log *logdir.Entry, end int64, wanted offsets.Span) Lacks {
+func (a Assessor) MissingBeside(p *logdir.Partition, log *logdir.Entry, end LogEnd, wanted offsets.Span) Lacks {
 	return append(a.missingBefore(p, log, wanted), a.missingAfter(p, log, end, wanted)...)
 }
 
@@ -72,35 +71,36 @@ func (a Assessor) missingBefore(p *logdir.Partition, log *logdir.Entry, wanted o
 	if !exists || a.store.IsNamed(log) || !isServed(p, log) {
 		return nil
 	}
-	return a.missingInGap(p, gap, wanted)
+	return a.missingInGap(p, gap, wanted, false)
 }
 
 // missingAfter returns what is missing between the end of a log and the next one, or the end of the partition.
-func (a Assessor) missingAfter(p *logdir.Partition, log *logdir.Entry, end int64, wanted offsets.Span) Lacks {
+func (a Assessor) missingAfter(p *logdir.Partition, log *logdir.Entry, end LogEnd, wanted offsets.Span) Lacks {
 	base := log.ParsedName.BaseOffset
-	gap, exists := evidence.GapAfter(p, base, max(base, end))
+	gap, exists := evidence.GapAfter(p, base, max(base, end.Offset))
 	if !exists || !gap.Overlaps(wanted) || !isServed(p, log) {
 		return nil
 	}
+	segment := p.SegmentOf(log)
+	mayLackMarker := evidence.MayLackMarker(p, &segment, end.Open)
 	if a.store.IsNamed(log) {
-		return a.lostByNamedLog(p, log, gap, wanted)
+		return a.lostByNamedLog(p, &segment, gap, wanted, mayLackMarker)
 	}
 	isOfEarlierLog := func(f finding.Finding) bool { return max(f.Offset, wanted.First) < base }
-	return slices.DeleteFunc(a.missingInGap(p, gap, wanted), isOfEarlierLog)
+	return slices.DeleteFunc(a.missingInGap(p, gap, wanted, mayLackMarker), isOfEarlierLog)
 }
 
 // lostByNamedLog returns the proved losses in the gap after a named log. A later segment that is missing only counts if
 // the run crosses it, or wants nothing else. For example, if 100.log is gone, 0.log passes, but not together with 200.log.
-func (a Assessor) lostByNamedLog(p *logdir.Partition, log *logdir.Entry, gap, wanted offsets.Span) Lacks {
-	segment := p.SegmentOf(log)
-	if evidence.IsLeftByCleaner(p, &segment, gap, a.store.Compaction(p)) { // saves reading the other logs
+func (a Assessor) lostByNamedLog(p *logdir.Partition, segment *logdir.Segment, gap, wanted offsets.Span, mayLackMarker bool) Lacks {
+	if !mayLackMarker && evidence.IsLeftByCleaner(p, segment, gap, a.store.Compaction(p)) { // saves reading the other logs
 		return nil
 	}
 	next, hasNext := p.FindSegment(p.NextBaseOffset(segment.BaseOffset))
 	isCrossed := hasNext && a.store.IsNamed(p.Segments[next].Log)
-	return slices.DeleteFunc(a.missingInGap(p, gap, wanted).Proved(), func(loss finding.Finding) bool {
+	return slices.DeleteFunc(a.missingInGap(p, gap, wanted, mayLackMarker).Proved(), func(loss finding.Finding) bool {
 		hasAllWanted := loss.Offset <= wanted.First && wanted.Last <= loss.LastOffset
-		return !isLossOf(p, &segment, &loss) && !isCrossed && !hasAllWanted
+		return !isLossOf(p, segment, &loss) && !isCrossed && !hasAllWanted
 	})
 }
 
@@ -123,11 +123,12 @@ func isServed(p *logdir.Partition, log *logdir.Entry) bool {
 	return found && p.Segments[i].Log != nil && p.Segments[i].Log.Name == log.Name
 }
 
-func (a Assessor) missingInGap(p *logdir.Partition, gap, wanted offsets.Span) Lacks {
+func (a Assessor) missingInGap(p *logdir.Partition, gap, wanted offsets.Span, mayLackMarker bool) Lacks {
 	if !gap.Overlaps(wanted) {
 		return nil
 	}
-	lacks := a.MissingIn(p, offsets.Span{First: max(gap.First, wanted.First), Last: min(gap.Last, wanted.Last)})
+	key := lacksKey{path: p.Path, withMarkers: mayLackMarker}
+	lacks := a.lacksIn(key, offsets.Span{First: max(gap.First, wanted.First), Last: min(gap.Last, wanted.Last)})
 	return slices.DeleteFunc(lacks, func(f finding.Finding) bool { return a.hasSkippedLogOf(p, &f) })
 }
 
@@ -137,9 +138,11 @@ func (a Assessor) hasSkippedLogOf(p *logdir.Partition, lack *finding.Finding) bo
 	return a.store.Scope().InPlace && situation.Of(p).InCopy() && len(p.IgnoredLogs(lack.Offset, lack.LastOffset)) > 0
 }
 
+// lacksKey names a partition, and the searches that are worth the headers of all its batches.
 type lacksKey struct {
-	path       string
-	withDoubts bool
+	path        string
+	withDoubts  bool
+	withMarkers bool
 }
 
 // partitionLacks is what is remembered of an evidence.PartitionState.
@@ -160,8 +163,15 @@ func (a Assessor) findLacks(key lacksKey) (found partitionLacks) {
 		return found
 	}
 	err = p.View(a.store.Context(), func(v *logdir.View) error {
-		state, _ := a.PartitionState(v.Partition, evidence.Known{Doubts: key.withDoubts})
-		found = partitionLacks{slices.DeleteFunc(state.Findings, isNoLack), state.Unexplained}
+		known := evidence.Known{Doubts: key.withDoubts}
+		if key.withMarkers {
+			known.Unended = evidence.MissingMarkers(a.store.Context(), v)
+		}
+		state, _ := a.store.Evidence(v.Partition).Partition(v.Partition, known)
+		for i := range state.MetadataGaps {
+			a.Rate(v.Partition, nil, &state.MetadataGaps[i])
+		}
+		found = partitionLacks{slices.DeleteFunc(append(state.Findings, state.MetadataGaps...), isNoLack), state.Unexplained}
 		if len(found.lacks) == 0 {
 			return nil
 		}

@@ -87,7 +87,7 @@ func TestEachLackIsAroundOneLog(t *testing.T) {
 	var got []int64
 	for _, log := range p.Logs() {
 		base := log.ParsedName.BaseOffset
-		for _, lack := range In(s).MissingBeside(p, &log, base+min(1, log.Size), offsets.All) {
+		for _, lack := range In(s).MissingBeside(p, &log, LogEnd{Offset: base + min(1, log.Size)}, offsets.All) {
 			got = append(got, lack.Offset)
 		}
 	}
@@ -107,7 +107,8 @@ func TestThePolicyRaisesNoDoubtAboutTheEnd(t *testing.T) {
 	must(t, (&batchtest.LogDir{Partitions: []*batchtest.Partition{present}}).Write(dir))
 	writeCheckpoints(t, dir, 11, 12)
 	s := storetest.With(t, store.Options{TopicFlags: store.TopicFlags{Policy: evidence.PolicyDelete}}, filepath.Join(dir, "t-0"))
-	state, err := In(s).PartitionState(s.Targets()[0].Partition, evidence.Known{Doubts: true})
+	p := s.Targets()[0].Partition
+	state, err := s.Evidence(p).Partition(p, evidence.Known{Doubts: true})
 	must(t, err)
 	isNote := func(f finding.Finding) bool {
 		return f.Code == finding.RecordsUncertain && f.LastOffset == 11 && f.Severity == finding.Info

@@ -14,8 +14,8 @@ import (
 func (a Assessor) Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompacted func() bool) iter.Seq2[logcheck.Step, error] {
 	return func(yield func(logcheck.Step, error) bool) {
 		var log *logdir.Entry // the one that is being read
-		var end int64         // the offset after its batches so far
 		var missing Lacks     // found between two logs, and not yet yielded
+		var end LogEnd        // after its batches so far
 		wanted := offsets.Span{First: o.From, Last: offsets.All.Last}
 		finishLog := func() {
 			if log != nil && !o.OnlyFrom && ctx.Err() == nil {
@@ -34,7 +34,7 @@ func (a Assessor) Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions
 		options := o
 		options.Begin = func(next *logdir.Entry) {
 			finishLog()
-			log, end = next, next.ParsedName.BaseOffset
+			log, end.Offset = next, next.ParsedName.BaseOffset
 			missing = append(missing, a.missingBefore(v.Loaded(), log, wanted)...)
 			if o.Begin != nil {
 				o.Begin(log)
@@ -46,8 +46,9 @@ func (a Assessor) Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions
 				a.Rate(v.Loaded(), log, step.Finding)
 			}
 			if step.Batch != nil && step.InPlace() {
-				end = step.Batch.LastOffset() + 1
+				end.Offset = step.Batch.LastOffset() + 1
 			}
+			end.Open.Follow(&step)
 			if missing != nil && !yieldMissing() || !yield(step, err) {
 				return
 			}

@@ -62,6 +62,7 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]fault) {
 	for i := range chunk.Items {
 		item := &chunk.Items[i]
 		step := d.walk.StepInChunk(chunk, i)
+		d.run.open.Follow(step)
 		if d.run.isTornBeforeZeros(d.log, item.Err) {
 			item.Batch = recordbatch.Batch{}
 		}

@@ -20,11 +20,22 @@ func (r *run) withLosses(v *logdir.View, dumpFiles func()) {
 	r.loaded, r.missing = nil, nil
 }
 
+// followTransactions prepares for the batches of a log. The open transactions are kept if it follows the previous log, also if
+// the user has named the files one by one.
+func (r *run) followTransactions(log *logdir.Entry) {
+	previous := r.previousLog
+	isInSameDir := previous != nil && logdir.Parent(previous.Path) == logdir.Parent(log.Path)
+	if !isInSameDir || r.loaded == nil || r.loaded.NextBaseOffset(previous.ParsedName.BaseOffset) != log.ParsedName.BaseOffset {
+		r.open = nil
+	}
+	r.previousLog = new(*log)
+}
+
 // noteMissingBeside remembers what is missing next to a log that was read up to its end. end is the offset after its last batch.
 func (r *run) noteMissingBeside(log *logdir.Entry, end int64) {
 	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.
 	if r.loaded != nil && r.loaded.Unread() == nil && r.stopReason() == nil {
-		r.missing = append(r.missing, assess.In(r.store).MissingBeside(r.loaded, log, end, r.wantedOffsets())...)
+		r.missing = append(r.missing, assess.In(r.store).MissingBeside(r.loaded, log, assess.LogEnd{Offset: end, Open: r.open}, r.wantedOffsets())...)
 	}
 }
 
@@ -38,7 +49,7 @@ func (r *run) noteMissingBeforeLogs(v *logdir.View, isChosen func(logdir.Entry) 
 // reportLosses reports the records that the dump would have shown if they hadn't been lost, and the gaps that leave this in doubt.
 func (r *run) reportLosses(missing []finding.Finding) {
 	for _, f := range missing {
-		r.sink.isIncomplete = r.sink.isIncomplete || f.Code != finding.RecordsMissing
+		r.sink.isIncomplete = r.sink.isIncomplete || !f.Code.IsProvedLack()
 		r.sink.flushRows()
 		r.sink.report(f)
 	}

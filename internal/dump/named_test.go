@@ -1,6 +1,45 @@
 package dump
 
-import "testing"
+import (
+	"bytes"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestAHealthyNamedLogIsDumpedWithoutTheOthers(t *testing.T) {
+	transactional := func(offset int64, sequence int32) batchtest.Batch {
+		return batchtest.NewBatch(offset, 1000, batchtest.KV("k", "v")).WithProducer(7, 0, sequence).WithAttributes(batchtest.AttrTransactional)
+	}
+	for name, step := range map[string]int64{"uncompacted": 1, "compacted, with a transaction across each gap": 10} {
+		p, logDir := &batchtest.Partition{Topic: "t"}, t.TempDir()
+		for i := range int32(3) {
+			p.Segments = append(p.Segments, batchtest.NewSegment(int64(i)*step, transactional(int64(i)*step, i)))
+		}
+		if step > 1 {
+			cleaned := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: 2 * step})
+			p.Files = map[string][]byte{"../cleaner-offset-checkpoint": cleaned, "../meta.properties": []byte("version=0\nbroker.id=1\n")}
+		}
+		dir, err := p.Write(logDir)
+		must(t, err)
+		for _, segment := range p.Segments {
+			log := filepath.Join(dir, batchtest.FileName(segment.Layout.BaseOffset, ".log"))
+			s := storetest.Open(t, log)
+			s.FS().OnOpen(func(path string, _ error) {
+				if filepath.Ext(path) == ".log" && path != log {
+					t.Errorf("%s: the dump of %s has opened %s", name, log, path)
+				}
+			})
+			var out bytes.Buffer
+			r := &recorder{Writer: &out}
+			if _, err := Run(t.Context(), s, r, optionsOf(t, "%o")); err != nil || out.Len() == 0 || r.messages != nil {
+				t.Errorf("%s: %v, with the output %q and the messages:\n%s", name, err, &out, r.messages)
+			}
+		}
+	}
+}
 
 func TestANamedIndexIsCheckedWithoutTheOthers(t *testing.T) {
 	wrongTime := changes{"4.timeindex": timeEntry(55, 2)}

@@ -17,4 +17,7 @@ func OutcomeOf(f *Finding) outcome.Outcome {
 }
 
 // IsLack reports whether the code is for offsets that no batch has, without any damaged bytes in their place.
-func (c Code) IsLack() bool { return c == RecordsMissing || c == RecordsUncertain || c == OffsetGap }
+func (c Code) IsLack() bool { return c.IsProvedLack() || c == RecordsUncertain || c == OffsetGap }
+
+// IsProvedLack reports whether such offsets are known to have had records.
+func (c Code) IsProvedLack() bool { return c == RecordsMissing || c == MetadataGap }

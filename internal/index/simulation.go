@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/index/simulate"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
@@ -48,7 +49,7 @@ func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentByt
 			case t.File != nil && t.File.ParsedName.Kind != logdir.KindLog:
 				return yield(nil, fmt.Errorf("%s: --simulate needs a .log or a partition", t.Path))
 			case len(logs) == 0: // only an error if the user named this partition, and not its log dir
-				return t.LogDir != nil || yield(nil, assess.In(s).RateNoLog(v.Partition, fmt.Errorf("%s: contains no .log file", t.Path)))
+				return t.LogDir != nil || yield(nil, outcome.Incomplete.Mark(fmt.Errorf("%s: contains no .log file", t.Path)))
 			case segmentBytes > 0 && t.File == nil:
 				return simulated(v.Path, logs)
 			}

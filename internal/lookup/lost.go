@@ -80,7 +80,7 @@ func (p *Partition) skippedLosses(r *Result, isNamedLog bool) (losses assess.Lac
 		wanted := offsets.Span{First: offset, Last: offset}
 		switch first := &p.Segments[0]; {
 		case isNamedLog && offset >= first.BaseOffset:
-			losses = append(losses, assess.In(p.store).MissingBeside(p.listing, first.Log, offset, wanted)...)
+			losses = append(losses, assess.In(p.store).MissingBeside(p.listing, first.Log, assess.LogEnd{Offset: offset}, wanted)...)
 		case !isNamedLog && evidence.HasReached(p.listing, offset): // some file shows that the offset was once written
 			losses = append(losses, assess.In(p.store).MissingIn(p.listing, wanted)...)
 		}

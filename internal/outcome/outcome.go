@@ -65,6 +65,16 @@ func (o *Outcome) UnmarshalJSON(data []byte) error {
 	return err
 }
 
+// Mark returns an error with this outcome.
+func (o Outcome) Mark(err error) error { return markedError{err, o} }
+
+type markedError struct {
+	error
+	outcome Outcome
+}
+
+func (e markedError) Outcome() Outcome { return e.outcome }
+
 // OfError returns the outcome of an error that has its own, such as a decision that the user must make. Any other has the usual one.
 func OfError(err error, usual Outcome) Outcome {
 	var rated interface{ Outcome() Outcome }

@@ -23,7 +23,7 @@ func (j *Job) lacking(replica *Replica, span offsets.Span) (lacks assess.Lacks) 
 	}
 	for log := range p.LogsWith(span) {
 		if j.store.IsNamed(log) {
-			lacks = append(lacks, assess.In(j.store).MissingBeside(p, log, span.First, span)...)
+			lacks = append(lacks, assess.In(j.store).MissingBeside(p, log, assess.LogEnd{Offset: span.First}, span)...)
 		}
 	}
 	return lacks

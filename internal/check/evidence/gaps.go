@@ -69,9 +69,8 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 // endsTransaction returns the proof that a gap had the marker of a transaction whose records are
 // still there. Compaction removes a marker only after the records.
 func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
-	// The caller has collected Unended while it read the log. Each is a producer snapshot after a gap, according
-	// to which a transaction has ended, although the log has no marker for it. That proves nothing while a broker
-	// is running, or while the cleaner's .swap files are waiting to replace segments.
+	// A missing marker proves nothing while a broker is running, or while the cleaner's .swap files are waiting to
+	// replace segments.
 	for _, evidence := range a.known.Unended {
 		if evidence.LastOffset == g.last() && !a.logDir.BrokerRunning && len(a.swaps) == 0 {
 			return evidence, true

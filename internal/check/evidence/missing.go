@@ -27,13 +27,7 @@ func (a *stateBuilder) findMissingOffsets() {
 		return
 	}
 	if a.partition.ParsedName.IsMetadata() {
-		// In the KRaft metadata log, only look for a lost end. Its snapshots contain all records before their offset,
-		// so nothing below the newest one counts as lost.
-		next := a.EndOffset
-		if n := len(a.partition.KRaftSnapshots); n > 0 {
-			next = max(next, a.partition.KRaftSnapshots[n-1].ParsedName.BaseOffset)
-		}
-		a.findLostEnd(a.deletedMetadataLog(next), next)
+		a.findMissingMetadata()
 		return
 	}
 	compaction := a.logDir.setup.Compaction(a.partition)
@@ -387,6 +381,17 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 	}
 	a.Uncertain = append(a.Uncertain, m)
 	a.Findings = append(a.Findings, m.uncertainFinding(why))
+}
+
+// warnOfUncertainGaps raises the notes about offsets that may be missing before the end of the log, if compaction is ruled
+// out as their cause.
+func (a *stateBuilder) warnOfUncertainGaps() {
+	for i := range a.Findings {
+		f := &a.Findings[i]
+		if a.logDir.setup.NeverCompacted && f.Code == finding.RecordsUncertain && f.LastOffset < a.EndOffset {
+			f.Severity = finding.Warning
+		}
+	}
 }
 
 func (m *Missing) uncertainFinding(why string) finding.Finding {

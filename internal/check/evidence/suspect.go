@@ -34,15 +34,19 @@ func GapAfter(p *logdir.Partition, base, end int64) (gap offsets.Span, exists bo
 func IsLeftByCleaner(p *logdir.Partition, s *logdir.Segment, gap offsets.Span, c Compaction) bool {
 	i, _ := p.FindSegment(s.BaseOffset)
 	isBeforeLog := i+1 < len(p.Segments) && p.Segments[i+1].Log != nil // and not before the indexes of a missing one
-	wasCleaned := c.Policy != PolicyDelete && gap.Last < c.Reach()
+	wasCleaned := c.Policy != PolicyDelete && !p.ParsedName.IsMetadata() && gap.Last < c.Reach()
 	return wasCleaned && isBeforeLog && s.Log.Size > 0 && s.Manifest == nil && !indexReaches(s, gap.First)
 }
 
 // beganBefore reports whether an index file or a leader epoch begins before the first .log. That suggests a
 // loss, because retention removes both together with a log. p.Segments includes segments that have only indexes.
+// The metadata log begins at 0, unless a snapshot has replaced its first records.
 func beganBefore(p *logdir.Partition, firstBase int64) bool {
 	if firstBase <= 0 {
 		return false
+	}
+	if p.ParsedName.IsMetadata() {
+		return coveredBySnapshots(p) < firstBase
 	}
 	epochs := p.ValidEpochs()
 	hasOlderEpoch := len(epochs) > 0 && epochs[0].StartOffset < firstBase

@@ -177,7 +177,7 @@ func (r *reading) findings(ctx context.Context) (found []finding.Finding, err er
 	}
 	isError := func(f finding.Finding) bool { return f.Severity == finding.Error }
 	if sums := r.result.Segment; sums != nil && !slices.ContainsFunc(found, isError) { // otherwise the end of the log is unknown
-		found = append(found, assess.In(r.store).MissingBeside(r.listing, r.Entry, sums.End, offsets.All)...)
+		found = append(found, assess.In(r.store).MissingBeside(r.listing, r.Entry, assess.LogEnd{Offset: sums.End}, offsets.All)...)
 	}
 	return append(found, r.ofIndexes...), err
 }

@@ -53,6 +53,9 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.reach, Visitor: topiclog.Visitor{
 		File: func(e logdir.Entry) { p.log, p.readTo = e, 0 }, Batch: p.batch,
 		Finding: func(f finding.Finding) {
+			if f.Code == finding.MetadataGap { // the replay finds gaps itself, because it knows which checkpoints are intact
+				return
+			}
 			p.damaged = true
 			if p.first < 0 && f.Code.Class().HarmsLog() && f.Offset >= 0 { // the log begins with the fault
 				p.first = f.Offset
