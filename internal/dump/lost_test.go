@@ -57,3 +57,18 @@ func TestADumpIntoAClosedPipeReportsNoMissingPartition(t *testing.T) {
 		t.Errorf("got %v, with the messages:\n%s", err, out.messages)
 	}
 }
+
+func TestAnEmptySnapshotOnlyPassesIfACrashExplainsIt(t *testing.T) {
+	flushedTo := func(offset int64) changes {
+		return changes{
+			"8.snapshot":                          {},
+			"../.kafka_cleanshutdown":             nil,
+			"../meta.properties":                  []byte("version=0\nbroker.id=1\n"),
+			"../recovery-point-offset-checkpoint": batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: offset}),
+		}
+	}
+	sampleCases{
+		{"after the recovery point", flushedTo(4), "8.snapshot", "", counts{"snapshot-size": 0}},
+		{"before it", flushedTo(9), "8.snapshot", "", counts{"snapshot-size": 1}},
+	}.run(t)
+}

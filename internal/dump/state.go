@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -39,6 +41,9 @@ func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	fault, ok := errors.AsType[*statefile.Error](err)
 	if !ok || errors.Is(err, statefile.ErrRead) {
 		return err
+	}
+	if note := crash.UnflushedSnapshot(situation.OfFile(e, e.Partition()), e, size); note != nil {
+		return sink.finding(note)
 	}
 	found := finding.At(parser.Fault(err), e.Path)
 	found.Position = fault.Position
