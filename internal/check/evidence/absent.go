@@ -134,7 +134,7 @@ func (d *Dir) MayLack(name logdir.PartitionDir) bool {
 	hasDirectory := func(o *logdir.Dir) bool { return len(o.DirectoriesOf(name)) > 0 }
 	_, hasRecoveryPoint := d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value.Lookup(name.Topic, name.Partition)
 	isListed := hasRecoveryPoint && d.Offsets(name.Topic, name.Partition).HighWatermark >= 0
-	return d.Cluster == nil && !d.BrokerRunning && isListed && !slices.ContainsFunc(d.Broker.Dirs, hasDirectory)
+	return !d.knowsAssignment() && !d.BrokerRunning && isListed && !slices.ContainsFunc(d.Broker.Dirs, hasDirectory)
 }
 
 // mayBeNewerThanListing reports whether a running broker may have created a partition after its log dir was listed.
@@ -217,11 +217,15 @@ func (b *Broker) partitionNames() map[string]bool {
 	return names
 }
 
+// knowsAssignment reports whether the files show which partitions this broker should have. That takes the cluster's metadata,
+// and the node id from meta.properties.
+func (d *Dir) knowsAssignment() bool { return d.Cluster != nil && d.NodeID() >= 0 }
+
 // Assigned yields the partitions that belong in this log dir according to the
 // cluster's metadata, in order.
 func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 	return func(yield func(*cluster.Topic, int32) bool) {
-		if d.Cluster == nil || d.NodeID() < 0 {
+		if !d.knowsAssignment() {
 			return
 		}
 		for _, topic := range d.Cluster.SortedTopics() {

@@ -27,7 +27,7 @@ type Copies struct {
 func (d *Dir) Copies(topic string, id statefile.UUID, partition int32) Copies {
 	none := Copies{Leader: -1}
 	// Without this broker's id, it can't be told from the others, and its own replica would be taken for another copy.
-	if d.Cluster == nil || d.NodeID() < 0 {
+	if !d.knowsAssignment() {
 		return none
 	}
 	t := d.Cluster.Topic(topic, id)
