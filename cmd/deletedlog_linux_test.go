@@ -39,7 +39,7 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 
 			var out bytes.Buffer
 			cmd.Run(besideIdleBroker(t, logDir), []string{command, logDir}, cmd.Streams{Out: &out, Err: &out})
-			if !strings.Contains(out.String(), rescueIsNext+"'"+logDir+"'\n") || strings.Contains(out.String(), "stop the broker, and check again") {
+			if !strings.Contains(out.String(), rescueIsNext+"'"+logDir+"'\n") || strings.Contains(out.String(), "stop the broker cleanly, and check again") {
 				t.Fatalf("the advice doesn't save the log:\n%s", &out)
 			}
 			var screen strings.Builder
@@ -373,7 +373,7 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		newest  = newestOfOrders + ".log"
 		closed  = "orders-1/00000000000000000132.log"
 		rescue  = rescueIsNext
-		stop    = "next: stop the broker, and check again"
+		stop    = "next: stop the broker cleanly, and check again"
 		healthy = "state healthy"
 	)
 	replace := func(e *runningExample, name string) {

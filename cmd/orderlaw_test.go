@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -300,8 +301,12 @@ func TestStatusAndRepairAgreeOnWhenToRebuildTheMetadata(t *testing.T) {
 	}
 
 	must(t, os.WriteFile(filepath.Join(logDir, "cleaner-offset-checkpoint"), []byte("x"), 0o644))
-	mustSayInOrder(t, "status", logDir, "doesn't fix __cluster_metadata-0", "next: kafsck repair --apply")
-	mustSayInOrder(t, "repair", logDir, "deal with after it", "kafsck rebuild-metadata", "next: kafsck repair --apply")
+	for _, command := range []string{"status", "repair"} {
+		mustSayInOrder(t, command, logDir, "metadata is at risk", "Step 1 of 2", "next: kafsck repair --apply", "Step 2 of 2", "Don't start", "doesn't fix __cluster_metadata-0")
+		mustNotSay(t, command, logDir, "kafsck rebuild-metadata", "repeat this check")
+	}
+	exitAndOutput(t, "repair --apply --keep-in "+newPath, logDir)
+	mustSayInOrder(t, "status", logDir, "next: kafsck rebuild-metadata")
 }
 
 func TestALostPartitionIsRestoredBeforeTheMetadataIsRebuiltFromIt(t *testing.T) {
@@ -310,7 +315,8 @@ func TestALostPartitionIsRestoredBeforeTheMetadataIsRebuiltFromIt(t *testing.T) 
 	must(t, os.RemoveAll(filepath.Join(logDir, "many-0")))
 	overwriteAt("__cluster_metadata-0/00000000000000000000.log", 0, strings.Repeat("\x00", 4096))(t, logDir)
 	mustSayInOrder(t, "status", logDir, "The metadata must be rebuilt from the other logs", "(A) If you have a backup", "next: kafsck repair")
-	mustSayInOrder(t, "repair", logDir, "kafsck rebuild-metadata", "(A) If you have a backup", "--from BACKUP", "next: kafsck repair")
+	mustSayInOrder(t, "repair", logDir, "(A) If you have a backup", "--from BACKUP", "next: kafsck repair", "Step 2 of 2", "doesn't fix __cluster_metadata-0")
+	mustNotSay(t, "repair", logDir, "kafsck rebuild-metadata")
 }
 
 func TestAYesBesideARunningBrokerSaysWhichOneMayStart(t *testing.T) {
@@ -324,4 +330,75 @@ func TestAYesBesideARunningBrokerSaysWhichOneMayStart(t *testing.T) {
 	if !strings.Contains(said, "yes, but only broker 1") || !strings.Contains(said, "Already running: broker 2") {
 		t.Errorf("the answer doesn't name the brokers:\n%s", said)
 	}
+}
+
+func TestOnlyTheRescueSaysWhenToStopTheBroker(t *testing.T) {
+	t.Parallel()
+	logDir := cleanBroker(t)
+	must(t, os.Remove(filepath.Join(logDir, ".kafka_cleanshutdown")))
+	for _, partition := range []string{"__consumer_offsets-0", "__cluster_metadata-0"} {
+		overwriteAt(partition+"/00000000000000000000.log", 600, "\xff\xff\xff")(t, logDir)
+	}
+	log := filepath.Join(logDir, "many-0", "00000000000000000900.log")
+	locktest.Hold(t, logDir, log)
+	for _, command := range []string{"status", "repair"} {
+		mustSayInOrder(t, command, logDir, "metadata is at risk", "next: stop the broker cleanly", "Don't restart it")
+	}
+	mustSayInOrder(t, "status", logDir, "Only stop it cleanly", "without a repair, ")
+
+	must(t, os.Remove(log))
+	for _, command := range []string{"status", "repair"} {
+		mustSayInOrder(t, command, logDir, "don't stop the broker", "if started", "next: kafsck repair --rescue")
+		mustNotSay(t, command, logDir, "cleanly")
+	}
+
+	if runtime.GOOS == "linux" { // other systems don't show what the broker has open
+		must(t, os.RemoveAll(filepath.Dir(log)))
+		mustNotSay(t, "rebuild-index", logDir, "may just have deleted")
+	}
+}
+
+func TestARepairThatLeavesAllToStartupHasANextStep(t *testing.T) {
+	t.Parallel()
+	logDir := cleanBroker(t)
+	removeMatching(t, filepath.Join(logDir, "many-0"), "*.index")
+	config := filepath.Join(t.TempDir(), "server.properties")
+	must(t, os.WriteFile(config, []byte("node.id=1\nlog.retention.ms=1\nlog.dirs="+filepath.ToSlash(logDir)+"\n"), 0o644))
+	for _, command := range []string{"repair", "repair --config " + config} {
+		mustSayInOrder(t, command, logDir, "nothing to repair", "next: kafsck status")
+	}
+}
+
+func TestRebuildIndexAndSanityCheckAgreeOnWhetherTheBrokerStarts(t *testing.T) {
+	partitions := []string{"__consumer_offsets-0", "__transaction_state-1", "compacted-0", "txn-0"}
+	for seed := range fixture.Seeds(t, 12) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			dice := rand.New(rand.NewPCG(seed, 0))
+			logDir := cleanBroker(t)
+			partition := filepath.Join(logDir, partitions[seed%uint64(len(partitions))])
+			logs, err := filepath.Glob(filepath.Join(partition, "*.log"))
+			must(t, err)
+			rewrite(t, logs[len(logs)-1], func(log []byte) []byte {
+				from := dice.IntN(len(log)/2 + 1)
+				clear(log[from : from+len(log)/4])
+				return log
+			})
+			const fails = "the broker does not start"
+			_, checked := exitAndOutput(t, "sanity-check --json", partition)
+			_, rebuilt := exitAndOutput(t, "rebuild-index --json", partition)
+			if strings.Contains(checked, fails) != strings.Contains(rebuilt, fails) {
+				t.Errorf("only one says %q:\n%s\n%s", fails, checked, rebuilt)
+			}
+		})
+	}
+}
+
+func TestADryRunHasNoNoteOnNewFilesThatItDoesNotAdvise(t *testing.T) {
+	t.Parallel()
+	logDir := cleanBroker(t)
+	must(t, os.WriteFile(filepath.Join(logDir, "log-start-offset-checkpoint"), []byte("0\n1\ntxn 0 12\n"), 0o644))
+	mustNotSay(t, "rebuild-index", logDir, "the new .txnindex")
+	must(t, os.Remove(filepath.Join(logDir, "txn-0", "00000000000000000010.txnindex")))
+	mustSayInOrder(t, "rebuild-index", logDir, "the new .txnindex")
 }

@@ -64,7 +64,9 @@ func TestTransactionsBeforeTheSegment(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		plan := only(t, dir, defaults())
+		o := defaults()
+		o.OutDir = t.TempDir()
+		plan := only(t, dir, o)
 		if plan.Err != nil || len(plan.Notes) != 1 || !strings.Contains(plan.Notes[0], "offset 10") {
 			t.Errorf("%v %q", plan.Err, plan.Notes)
 		}
@@ -163,20 +165,22 @@ func TestSegmentsWithoutProducersNeedNoSnapshot(t *testing.T) {
 
 func TestUnknownTransactionsAtTheLogStartAreNotedOnce(t *testing.T) {
 	for _, c := range []struct {
-		name        string
-		onlyDamaged bool
-		removed     []string
-		want        int
+		name    string
+		options rebuild.Options
+		removed []string
+		want    int
 	}{
-		{"all indexes are rebuilt", false, nil, 1},
-		{"no index is replaced", true, nil, 0},
-		{"only an offset index is replaced", true, []string{"*.index"}, 0},
-		{"transaction indexes are replaced", true, []string{"*.txnindex"}, 1},
+		{"all indexes are rebuilt", rebuild.Options{InPlace: true}, nil, 1},
+		{"a dry run finds them healthy", rebuild.Options{}, nil, 0},
+		{"a dry run misses transaction indexes", rebuild.Options{}, []string{"*.txnindex"}, 1},
+		{"no index is replaced", rebuild.Options{OnlyDamaged: true}, nil, 0},
+		{"only an offset index is replaced", rebuild.Options{OnlyDamaged: true}, []string{"*.index"}, 0},
+		{"transaction indexes are replaced", rebuild.Options{OnlyDamaged: true}, []string{"*.txnindex"}, 1},
 	} {
 		b := draw(t, "aa|A-|A-")
 		b.remove("*00.*", "*.snapshot")
 		b.remove(c.removed...)
-		if notes := notesOf(b.mustRebuild(rebuild.Options{OnlyDamaged: c.onlyDamaged})); len(notes) != c.want {
+		if notes := notesOf(b.mustRebuild(c.options)); len(notes) != c.want {
 			t.Errorf("%s: got %q", c.name, notes)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -192,7 +193,7 @@ func TestWhetherAFailedLoadDependsOnTheShutdown(t *testing.T) {
 	cutTimes := shortened("0.timeindex", 13)
 	expect(t, "that of a copy is unknown", "ppp", ifClean, lastThrows, inCopy)
 	expect(t, "it is known to be clean", "ppp", "because of the segment's .index|!"+ifClean, lastThrows, cutTimes, cleanShutdown)
-	expect(t, "the .index itself is the cause", "ppp", doesNotLoad+"|!because of", lastThrows, cleanShutdown)
+	expect(t, "the .index itself is the cause", "ppp", startup.DoesNotLoad+"|!because of", lastThrows, cleanShutdown)
 	expect(t, "a .txnindex is always read", "A-p", "because of the segment's .txnindex|!"+ifClean, patched("0.txnindex", 0, -1), cutTimes, inCopy)
 }
 

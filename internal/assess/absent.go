@@ -59,7 +59,14 @@ func (a Assessor) Absent(needs Needs) (absence Absence) {
 		absence.Lost = slices.DeleteFunc(absence.Lost, isUnwanted)
 	}
 	absence.LastCopies = a.lastCopies(&needs)
+	absence.Lost = slices.DeleteFunc(absence.Lost, absence.supersedes)
 	return absence
+}
+
+// supersedes reports whether a finding only suspects a loss in a partition whose logs are known to be deleted.
+func (absence *Absence) supersedes(suspicion finding.Finding) bool {
+	isInPartition := func(f finding.Finding) bool { return logdir.Parent(f.File) == logdir.Parent(suspicion.File) }
+	return suspicion.Code == finding.RecordsUncertain && slices.ContainsFunc(absence.LastCopies, isInPartition)
 }
 
 // isNeeded reports whether a command depends on a replica that is missing.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
@@ -41,9 +42,10 @@ type Advice struct {
 	GivesUp Losses
 	// LeavesMissing are the missing records that the advised repair doesn't deal with.
 	LeavesMissing Losses
-	// LeavesMetadata means that the metadata log is only rebuilt after the advised repair, and MetadataIsAnswer that this log is the
-	// reason not to start.
-	LeavesMetadata, MetadataIsAnswer bool
+	// MetadataIsAnswer means that the reason not to start is a metadata log that is only rebuilt after the advised repair.
+	MetadataIsAnswer bool
+	// KeepRunning warns against a shutdown while Step is about a deleted log. Otherwise it is "".
+	KeepRunning string
 }
 
 // awaitsNewMetadata reports whether a problem, which may be nil, is a metadata log that only rebuild-metadata can replace.
@@ -64,11 +66,34 @@ func (s *Report) withMisnamedLog(plainRepair advice.Step) advice.Step {
 	return plainRepair.WithRecheck()
 }
 
+// withMetadataLast makes the rebuild of the metadata log the step after a repair. That step has no command, because the rebuild
+// reads the other logs, and only the next check knows whether they are ready for it. It replaces any other follow-up for that reason.
+func (s *Report) withMetadataLast(step advice.Step) advice.Step {
+	if !step.Repairs() || !slices.ContainsFunc(s.Problems, awaitsNewMetadata) {
+		return step
+	}
+	step.More = slices.DeleteFunc(slices.Clone(step.More), func(other advice.Step) bool { return other.IsReminder })
+	step.Later = []advice.Step{advice.Do("don't start the broker yet, because the repair doesn't fix " + evidence.MetadataDir +
+		". Run kafsck status for the steps that rebuild it")}
+	return step
+}
+
+// keepRunning returns the warning for the top of a screen whose next step is about a deleted log, or "".
+func (s *Report) keepRunning() string {
+	switch {
+	case !s.savesDeletedLog:
+		return ""
+	case s.urgent == nil: // the system doesn't show what the broker has open
+		return "don't stop the broker, because it may have the last copy of a deleted log"
+	}
+	return "don't stop the broker, because it has the last copy of a deleted log"
+}
+
 // Advice returns what the operator should do next.
 func (s *Report) Advice(commands Commands) Advice {
 	switch {
 	case commands == ForArchive && s.savesDeletedLog:
-		return Advice{Step: s.Next}
+		return Advice{Step: s.Next, KeepRunning: s.keepRunning()}
 	case commands != WithCommands:
 		return Advice{}
 	}
@@ -81,14 +106,15 @@ func (s *Report) Advice(commands Commands) Advice {
 		FixesAnswer: s.AdviceFixesReason(),
 		Costs:       s.Costs,
 		GivesUp:     lost,
-	}
-	if a.Question == nil && a.Step.Repairs() {
-		a.LeavesMetadata = slices.ContainsFunc(s.Problems, awaitsNewMetadata)
-		a.MetadataIsAnswer = s.mainObjection != nil && awaitsNewMetadata(s.mainObjection.problem)
+		KeepRunning: s.keepRunning(),
 	}
 	if a.isPlainRepair() {
 		a.LeavesMissing = missing
 		a.Step = s.withMisnamedLog(a.Step)
+	}
+	if a.Question == nil && a.Step.Repairs() {
+		a.Step = s.withMetadataLast(a.Step)
+		a.MetadataIsAnswer = s.mainObjection != nil && awaitsNewMetadata(s.mainObjection.problem)
 	}
 	if d := s.lostLogStarts; d != nil && a.Question == nil {
 		a.LogStarts, a.WithoutList = d.LogStarts, a.Step

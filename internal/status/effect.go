@@ -28,6 +28,8 @@ func (row *DamageRow) Effect() Effect {
 	switch i := row.IfStarted; {
 	case i.Outcome == impact.StartupFails:
 		return Effect{Kind: effect.StartupFails}
+	case row.losesMetadata():
+		return Effect{Kind: effect.MetadataAtRisk}
 	case row.effectOnCoordinator() != effect.None:
 		return Effect{Kind: row.effectOnCoordinator()}
 	case row.onlyLacksState():
@@ -52,6 +54,12 @@ func (row *DamageRow) Effect() Effect {
 		return Effect{Kind: effect.FixedAtStartup}
 	}
 	return Effect{}
+}
+
+// losesMetadata reports whether the metadata log lacks more than the unfinished end that a crash leaves.
+func (row *DamageRow) losesMetadata() bool {
+	isMetadata := effect.ReadersOfPartition(row.Place()).AtDamage == effect.MetadataAtRisk
+	return isMetadata && row.IfStarted.CostsRecords() && !row.LeftToStartup
 }
 
 // cutsMoreThanItsDamage reports whether startup truncates intact records for a fault that doesn't seem to concern any. For

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -29,6 +30,26 @@ func (f *Failure) Unwrap() error { return f.KafkaError }
 
 // SimpleClass returns the class of the exception without its package.
 func (f *Failure) SimpleClass() string { return f.Class[strings.LastIndexByte(f.Class, '.')+1:] }
+
+// DoesNotLoad is the usual consequence of a failure.
+const DoesNotLoad = "the partition does not load, so the broker does not start"
+
+// Consequence says what a broker of some release does at the failure.
+func (f *Failure) Consequence(release kafkaversion.Version) string {
+	if f.takesLogDirOffline(release) {
+		return "the partition does not load: the broker takes the log dir offline"
+	}
+	return DoesNotLoad
+}
+
+// Effect is the effect of the damage in a log that causes the failure.
+func (f *Failure) Effect(release kafkaversion.Version) finding.Effect {
+	return finding.Effect{Harm: finding.StartupFails, Text: f.Consequence(release) + ": " + f.SimpleClass()}
+}
+
+func (f *Failure) takesLogDirOffline(release kafkaversion.Version) bool {
+	return !release.Before(1) && isIO(f.KafkaError)
+}
 
 // FailsAt reports whether a finding is about the file at which the load fails. A wrong .index entry
 // can cause a failure in its .log, because after a clean shutdown the broker starts reading at that

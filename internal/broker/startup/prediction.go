@@ -317,7 +317,7 @@ func (l *load) recordFailure(f *Failure) {
 // TakesLogDirOffline reports whether loading fails with an IOException, which takes the log directory
 // offline. Any other exception stops the broker, and before 1.0 every exception does (KIP-112).
 func (p *Prediction) TakesLogDirOffline() bool {
-	return p.Failure != nil && !p.Options.Version.Before(1) && isIO(p.Failure.KafkaError)
+	return p.Failure != nil && p.Failure.takesLogDirOffline(p.Options.Version)
 }
 
 // Code returns the finding code that fits the reason of a failure or of a loss.

@@ -19,7 +19,7 @@ func (v planView) details(steps []*planned.Step) {
 	p := v.p
 	stepTable(p, v.Plan, steps)
 	if v.result.LeavesDecisions {
-		p.Lines("", "The plan doesn't cover the following, which you can deal with after it:")
+		p.Lines("", "The plan doesn't cover the following, which you must deal with after it:")
 	}
 	v.decisions()
 	for _, step := range v.Together() {

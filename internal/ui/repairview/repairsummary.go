@@ -24,11 +24,10 @@ func (v planView) headline() []string {
 	inFull, all := v.Coverage() // the number of partitions that were read in full, and of all partitions
 	// The operator has nothing to choose yet if a damaged metadata log must be restored first.
 	needsChoice := func(d *decision.Decision) bool { return len(d.Choices) > 1 && !d.AwaitsMetadata }
-	mayLoseAtStartup := func(d *decision.Decision) bool { return d.Expiring == nil }
 	var sentence string
 	switch {
-	case v.result.SavesDeletedLog:
-		sentence = "don't stop the broker, because it may have the last copy of a deleted log"
+	case v.result.KeepRunning != "":
+		sentence = v.result.KeepRunning
 	case len(v.Steps) > 0, v.result.EndsTransactions:
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": " + v.stepsSummary()
 	case len(v.Losses) > 0: // an interrupted repair has given up records
@@ -49,7 +48,7 @@ func (v planView) headline() []string {
 		return v.p.Paragraph("", "don't start the node yet: kafsck needs the state of the cluster before it can plan a repair")
 	case len(v.Unread) > 0:
 		sentence = "nothing to repair in what could be read"
-	case slices.ContainsFunc(v.Decisions, mayLoseAtStartup):
+	case v.LeavesChoice():
 		sentence = "nothing to repair, but there is something to decide before you start the broker"
 	case v.result.Obstacle != "":
 		sentence = "nothing to repair, but " + v.result.Obstacle

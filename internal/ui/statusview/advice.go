@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
@@ -17,7 +16,7 @@ func (v statusView) addAdvice(l *layout) {
 	var costs []string
 	switch {
 	case v.next.MetadataIsAnswer:
-		costs = v.p.Paragraph("", "The metadata must be rebuilt from the other logs, so repair those first. Then run status again.")
+		costs = v.p.Paragraph("", "The metadata must be rebuilt from the other logs, so repair those first.")
 	case v.next.Reason == "":
 	case v.Live: // the answer only says that the broker is running
 		l.cause = required(ui.Labelled("problem", v.next.Reason, v.p.Width()))
@@ -95,9 +94,6 @@ func CostLines(p *ui.Printer, next status.Advice) []string {
 
 // leftUnfixed returns the partitions that still lack records after the suggested repair.
 func leftUnfixed(next status.Advice) (partitions []string) {
-	if next.LeavesMetadata && !next.MetadataIsAnswer { // otherwise it has its own sentence
-		partitions = append(partitions, evidence.MetadataDir)
-	}
 	for _, l := range next.LeavesMissing {
 		partitions = append(partitions, l.Partition)
 	}

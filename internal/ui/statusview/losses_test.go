@@ -53,7 +53,7 @@ func TestTheWarningOfLostCommits(t *testing.T) {
 	}{
 		"no such row":       {rows: status.Damage{{}}},
 		"the first few":     {rows: status.Damage{row(impact.Loses, five, five)}, want: `groups "a", "b", "c" and 2 more (see --format json) may go back…other groups may lose theirs`},
-		"a repair helps":    {rows: status.Damage{restored}, want: `if the broker starts now, group "a" may go back…theirs`},
+		"a repair helps":    {rows: status.Damage{restored}, want: `without a repair, group "a" may go back…theirs`},
 		"after the repair":  {rows: status.Damage{row(impact.Loses, five, five)}, isRepaired: true, want: `groups "a", "b", "c" and 2 more (see kafsck groups)…`},
 		"it has helped":     {rows: status.Damage{restored}, isRepaired: true},
 		"it helps some":     {rows: status.Damage{restored, row(impact.CutsEnd, five, five[4:])}, want: `group "e" may go back…theirs`},
