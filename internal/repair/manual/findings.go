@@ -78,7 +78,7 @@ func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step
 	if f.Code == finding.RecordsUncertain { // a broker that is still starting shouldn't be stopped for a mere suspicion
 		return advice.Do("check again once the broker responds, or has stopped")
 	}
-	return advice.Do("stop the broker cleanly, and check again to get a repair. Don't restart it before that repair")
+	return advice.Do("stop the broker cleanly, and check again to get a repair. Don't restart it before that check")
 }
 
 // tailorToCode adapts the general choices of a decision for the codes that have more specific advice.
