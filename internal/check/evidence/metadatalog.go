@@ -40,8 +40,12 @@ func (a *stateBuilder) indexedMetadataEnd(next int64) *Missing {
 	if newest == nil {
 		return nil
 	}
+	end, isKnown := a.SegmentEnds[newest.BaseOffset]
+	if !isKnown { // without the position at which the log ends, a wrong entry can't be told from one past that end
+		return nil
+	}
 	isCovered := func(c finding.Claim) bool { return c.LastOffset < next }
-	evidence := slices.DeleteFunc(a.indexEvidence(newest, a.SegmentEnds[newest.BaseOffset]), isCovered)
+	evidence := slices.DeleteFunc(a.indexEvidence(newest, end), isCovered)
 	if len(evidence) == 0 {
 		return nil
 	}
