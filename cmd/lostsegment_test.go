@@ -51,7 +51,8 @@ func TestNoCommandGuessesAcrossALostSegment(t *testing.T) {
 		{"aA|+a|A-", withIndex, "rebuild-index --format json DIR", 3, `"unknownOutcomes":[{"producerId":1,"firstOffset":1,"lastOffset":1}]`},
 		{"aA|+a|A-", withIndex, "repair --apply --keep-in OUT DIR", 0, "get them even if they were aborted"},
 		{"aA|+A|-a", withSnapshot, "index DIR/t-0", 3, "1 unknown"},
-		{"aA|+A|-a", onlySegment, committed, 1, `"aborted":null`},
+		{"aA|+A|-a", onlySegment, "sanity-check DIR", 3, "records-missing"}, // the snapshot proves that the marker is lost
+		{"aA|+A|-a", onlySegment, committed, 3, `"aborted":null`},
 		{"aA|+A|-a", withSnapshot, committed, 1, `"aborted":null`},
 		{"aA|+A|-a", withIndex, committed, 1, `"aborted":null`},
 	} {
