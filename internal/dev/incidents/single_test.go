@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/manual"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // singleBroker are the pages that need a broker of their own.
 var singleBroker = map[string]func(*page, *oracle.Client){
-	"A corrupt index":                 corruptIndex,
 	"An old backup":                   oldBackup,
 	"Leaving ZooKeeper with the data": leavingZooKeeper,
 }
@@ -40,13 +40,18 @@ func (p *page) serves(k *oracle.Client, logDir string, topics ...string) map[str
 	return r.Partitions
 }
 
-func corruptIndex(p *page, k *oracle.Client) {
+// The page of rebuild-index gives the commands for a running cluster within the sentences of its steps.
+func TestCorruptIndex(t *testing.T) {
+	p, k := &page{t: t, dir: t.TempDir()}, oracle.Open(t)
+	steps := strings.ReplaceAll(manual.Read(t, "docs/rebuild-index.md"), "LOGDIR/PARTITION", `"$LOGDIR/$PARTITION"`)
+	check := p.find(steps, `(kafsck sanity-check "\$LOGDIR/\$PARTITION")`)
+	rebuild := p.find(steps, `(kafsck rebuild-index [a-z -]*"\$LOGDIR/\$PARTITION")`)
 	dir := fixture.Copy(p.t, "kafka-4.4.0/closed")
 	write(p.t, filepath.Join(dir, "many-0", "00000000000000000450.index"), batchtest.Noise(1, 37))
-	if found := p.next("LOGDIR="+dir, "PARTITION=many-0"); !strings.Contains(found, "450.index") {
+	if found := p.shell(check, "LOGDIR="+dir, "PARTITION=many-0"); !strings.Contains(found, "450.index") {
 		p.t.Errorf("the index isn't found: %s", found)
 	}
-	p.next("LOGDIR="+dir, "PARTITION=many-0")
+	p.shell(rebuild, "LOGDIR="+dir, "PARTITION=many-0")
 	p.mayStart(dir)
 	if got := p.serves(k, dir, "many")["many-0"]; got.Records != 2250 {
 		p.t.Errorf("%+v", got)

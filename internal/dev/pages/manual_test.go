@@ -39,7 +39,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
 	{"docs/fleet.md", "Run it on a schedule", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
 	{"docs/install.md", "Installing", "sh", "internal/dev/recipes, which installs kafsck from git and builds the packages"},
-	{"README.md", "kafsck", "sh", "TestReadmesFirstCommand; the other commands install kafsck and run these tests"},
+	{"README.md", "kafsck", "sh", "TestReadmesFirstCommand; the other command runs these tests"},
 }
 
 func isRunHere(page string, b manual.Block) bool {
@@ -86,7 +86,7 @@ func TestWalkThroughs(t *testing.T) {
 	}
 }
 
-// The README begins with one command each to install, try and test kafsck. The second prints a table of records in a fresh clone.
+// The README begins with two commands that need only Go and a clone. The first finds a record, and the second runs the tests.
 func TestReadmesFirstCommand(t *testing.T) {
 	blocks := manual.Blocks(t, "README.md")
 	for _, b := range blocks[1:] {
@@ -95,10 +95,11 @@ func TestReadmesFirstCommand(t *testing.T) {
 		}
 	}
 	commands := commandsOf(blocks[0])
-	if len(commands) != 3 || !strings.HasPrefix(commands[0], "CGO_ENABLED=0 go install . ") || !strings.HasPrefix(commands[2], "go test ./... ") {
-		t.Fatalf("these don't install a static binary, try it and test it:\n%s", blocks[0].Text)
+	if len(commands) != 2 || !strings.HasPrefix(commands[0], "go run . ") || !strings.HasPrefix(commands[1], "go test ./... ") {
+		t.Fatalf("these don't run kafsck from its source and test it:\n%s", blocks[0].Text)
 	}
-	first := commands[1]
+	// The kafsck on the PATH has the same code, and saves compiling it.
+	first := strings.Replace(commands[0], "go run .", "kafsck", 1)
 	shell := exec.CommandContext(t.Context(), "sh", "-c", first)
 	shell.Dir = clone(t)
 	out, err := shell.CombinedOutput()
@@ -123,13 +124,15 @@ func TestContentsListEveryPage(t *testing.T) {
 }
 
 func TestEveryInstallationIsStatic(t *testing.T) {
-	builds := regexp.MustCompile(`((?:\w+=\w+ )*)go (?:install|build) \S+`).FindAllStringSubmatch(manual.Read(t, "docs/install.md"), -1)
-	if len(builds) == 0 {
-		t.Error("the page builds nothing")
-	}
-	for _, build := range builds {
-		if !strings.Contains(build[1], "CGO_ENABLED=0") {
-			t.Errorf("%s may link the C library", build[0])
+	for _, page := range []string{"README.md", "docs/install.md"} {
+		builds := regexp.MustCompile(`((?:\w+=\w+ )*)go (?:install|build) \S+`).FindAllStringSubmatch(manual.Read(t, page), -1)
+		if len(builds) == 0 {
+			t.Errorf("%s builds nothing", page)
+		}
+		for _, build := range builds {
+			if !strings.Contains(build[1], "CGO_ENABLED=0") {
+				t.Errorf("%s: %s may link the C library", page, build[0])
+			}
 		}
 	}
 }
@@ -137,10 +140,17 @@ func TestEveryInstallationIsStatic(t *testing.T) {
 // linkToDesignNote matches a link to a page for maintainers.
 var linkToDesignNote = regexp.MustCompile(`\]\([^)]*\bdev/[^)]*\)`)
 
+// linkToArchitecture leads contributors from the README to the design. It is absolute, because packages have no docs/dev.
+const linkToArchitecture = "](https://github.com/kafsck/kafsck/blob/main/docs/dev/architecture.md)"
+
 func TestUsersNeedNoDesignNote(t *testing.T) {
 	for _, page := range manual.Pages(t) {
-		for _, link := range linkToDesignNote.FindAllString(manual.Read(t, page), -1) {
-			t.Errorf("%s has the link %s; give the fact in the manual instead", page, link)
+		var want []string
+		if page == "README.md" {
+			want = []string{linkToArchitecture}
+		}
+		if links := linkToDesignNote.FindAllString(manual.Read(t, page), -1); !slices.Equal(links, want) {
+			t.Errorf("%s has the links %q instead of %q; give users the facts in the manual", page, links, want)
 		}
 	}
 }

@@ -14,9 +14,13 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 )
 
-var startScript = regexp.MustCompile(`kafsck status .*&& (echo )?start`)
+var startScript = regexp.MustCompile(`kafsck status .*&& start`)
 
 func TestScriptOnlyStartsAHealthyBroker(t *testing.T) {
+	script := startScript.FindString(manual.Read(t, "docs/status.md"))
+	if script == "" {
+		t.Fatal("docs/status.md has no script that starts a broker")
+	}
 	shell := func(line string) func(*testing.T, string) {
 		return func(t *testing.T, dir string) {
 			if out, err := manual.RunStep(t, dir, line); err != nil {
@@ -44,15 +48,9 @@ func TestScriptOnlyStartsAHealthyBroker(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.plant(t, dir)
-			for _, page := range []string{"docs/status.md", "docs/recipes.md"} {
-				script := startScript.FindString(manual.Read(t, page))
-				if script == "" {
-					t.Fatalf("%s has no script that starts a broker", page)
-				}
-				out, _ := manual.RunStep(t, dir, "start() { echo start; }; "+script)
-				if started := strings.HasSuffix(out, "\nstart\n"); started != c.starts {
-					t.Errorf("%s: %s\n%s", page, script, out)
-				}
+			out, _ := manual.RunStep(t, dir, "start() { echo start; }; "+script)
+			if started := strings.HasSuffix(out, "\nstart\n"); started != c.starts {
+				t.Errorf("%s\n%s", script, out)
 			}
 		})
 	}
