@@ -112,7 +112,7 @@ func (a Assessor) lacksWithoutLog(p *logdir.Partition, withDoubts bool) Lacks {
 	if len(p.AfterSwaps().Logs()) > 0 || p.Unread() != nil {
 		return nil
 	}
-	lacks := a.missingInGap(p, offsets.All, offsets.All, false)
+	lacks := a.missingInGap(p, lacksKey{path: p.Path}, offsets.All, offsets.All)
 	if withDoubts {
 		return lacks
 	}

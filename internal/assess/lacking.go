@@ -71,7 +71,7 @@ func (a Assessor) missingBefore(p *logdir.Partition, log *logdir.Entry, wanted o
 	if !exists || a.store.IsNamed(log) || !isServed(p, log) {
 		return nil
 	}
-	return a.missingInGap(p, gap, wanted, false)
+	return a.missingInGap(p, lacksKey{path: p.Path}, gap, wanted)
 }
 
 // missingAfter returns what is missing between the end of a log and the next one, or the end of the partition.
@@ -82,23 +82,23 @@ func (a Assessor) missingAfter(p *logdir.Partition, log *logdir.Entry, end LogEn
 		return nil
 	}
 	segment := p.SegmentOf(log)
-	mayLackMarker := evidence.MayLackMarker(p, &segment, end.Open)
+	key := lacksKey{path: p.Path, withMarkers: evidence.MayLackMarker(p, &segment, end.Open)}
 	if a.store.IsNamed(log) {
-		return a.lostByNamedLog(p, &segment, gap, wanted, mayLackMarker)
+		return a.lostByNamedLog(p, key, &segment, gap, wanted)
 	}
 	isOfEarlierLog := func(f finding.Finding) bool { return max(f.Offset, wanted.First) < base }
-	return slices.DeleteFunc(a.missingInGap(p, gap, wanted, mayLackMarker), isOfEarlierLog)
+	return slices.DeleteFunc(a.missingInGap(p, key, gap, wanted), isOfEarlierLog)
 }
 
 // lostByNamedLog returns the proved losses in the gap after a named log. A later segment that is missing only counts if
 // the run crosses it, or wants nothing else. For example, if 100.log is gone, 0.log passes, but not together with 200.log.
-func (a Assessor) lostByNamedLog(p *logdir.Partition, segment *logdir.Segment, gap, wanted offsets.Span, mayLackMarker bool) Lacks {
-	if !mayLackMarker && evidence.IsLeftByCleaner(p, segment, gap, a.store.Compaction(p)) { // saves reading the other logs
+func (a Assessor) lostByNamedLog(p *logdir.Partition, key lacksKey, segment *logdir.Segment, gap, wanted offsets.Span) Lacks {
+	if !key.withMarkers && evidence.IsLeftByCleaner(p, segment, gap, a.store.Compaction(p)) { // saves reading the other logs
 		return nil
 	}
 	next, hasNext := p.FindSegment(p.NextBaseOffset(segment.BaseOffset))
 	isCrossed := hasNext && a.store.IsNamed(p.Segments[next].Log)
-	return slices.DeleteFunc(a.missingInGap(p, gap, wanted, mayLackMarker).Proved(), func(loss finding.Finding) bool {
+	return slices.DeleteFunc(a.missingInGap(p, key, gap, wanted).Proved(), func(loss finding.Finding) bool {
 		hasAllWanted := loss.Offset <= wanted.First && wanted.Last <= loss.LastOffset
 		return !isLossOf(p, segment, &loss) && !isCrossed && !hasAllWanted
 	})
@@ -123,11 +123,10 @@ func isServed(p *logdir.Partition, log *logdir.Entry) bool {
 	return found && p.Segments[i].Log != nil && p.Segments[i].Log.Name == log.Name
 }
 
-func (a Assessor) missingInGap(p *logdir.Partition, gap, wanted offsets.Span, mayLackMarker bool) Lacks {
+func (a Assessor) missingInGap(p *logdir.Partition, key lacksKey, gap, wanted offsets.Span) Lacks {
 	if !gap.Overlaps(wanted) {
 		return nil
 	}
-	key := lacksKey{path: p.Path, withMarkers: mayLackMarker}
 	lacks := a.lacksIn(key, offsets.Span{First: max(gap.First, wanted.First), Last: min(gap.Last, wanted.Last)})
 	return slices.DeleteFunc(lacks, func(f finding.Finding) bool { return a.hasSkippedLogOf(p, &f) })
 }
@@ -165,7 +164,7 @@ func (a Assessor) findLacks(key lacksKey) (found partitionLacks) {
 	err = p.View(a.store.Context(), func(v *logdir.View) error {
 		known := evidence.Known{Doubts: key.withDoubts}
 		if key.withMarkers {
-			known.Unended = evidence.MissingMarkers(a.store.Context(), v)
+			known.MissingMarkers = func() evidence.MarkerProofs { return a.missingMarkers(v) }
 		}
 		state, _ := a.store.Evidence(v.Partition).Partition(v.Partition, known)
 		for i := range state.MetadataGaps {
@@ -182,6 +181,13 @@ func (a Assessor) findLacks(key lacksKey) (found partitionLacks) {
 	}
 	slices.SortStableFunc(found.lacks, func(a, b finding.Finding) int { return cmp.Compare(a.Offset, b.Offset) })
 	return found
+}
+
+// markersKey names the partition whose evidence.MarkerProofs are remembered.
+type markersKey struct{ path string }
+
+func (a Assessor) missingMarkers(v *logdir.View) evidence.MarkerProofs {
+	return a.store.Remember(markersKey{v.Path}, func() evidence.MarkerProofs { return evidence.MissingMarkers(a.store.Context(), v) })
 }
 
 func isNoLack(f finding.Finding) bool {

@@ -39,9 +39,18 @@ func (g gap) unreached() finding.Claim {
 // weigh returns the evidence for the part of a gap that compaction doesn't explain, and where that
 // part begins. If the evidence doesn't prove a loss, caveat says why.
 func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []finding.Claim, caveat string) {
-	if unended, ok := a.endsTransaction(g); ok {
-		return g.first, []finding.Claim{unended}, ""
+	first, evidence, caveat = a.weighByPolicy(g, c)
+	if provesWholeGap := evidence != nil && caveat == "" && first <= max(g.first, a.logStart()); provesWholeGap {
+		return first, evidence, ""
 	}
+	if proof, ok := a.endsTransaction(g); ok {
+		return g.first, []finding.Claim{proof}, ""
+	}
+	return first, evidence, caveat
+}
+
+// weighByPolicy is weigh without the proof by a missing marker, which holds under any cleanup policy.
+func (a *stateBuilder) weighByPolicy(g gap, c Compaction) (first int64, evidence []finding.Claim, caveat string) {
 	whole := g
 	// Ignore the offsets that this replica's own cleaner may have reached, and those below the log start offset.
 	cleanedTo := int64(0)
@@ -71,12 +80,11 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	// A missing marker proves nothing while a broker is running, or while the cleaner's .swap files are waiting to
 	// replace segments.
-	for _, evidence := range a.known.Unended {
-		if evidence.LastOffset == g.last() && !a.logDir.BrokerRunning && len(a.swaps) == 0 {
-			return evidence, true
-		}
+	if a.known.MissingMarkers == nil || a.logDir.BrokerRunning || len(a.swaps) > 0 {
+		return finding.Claim{}, false
 	}
-	return finding.Claim{}, false
+	proof, exists := a.known.MissingMarkers()[g.last()]
+	return proof, exists
 }
 
 // wasGivenUp reports whether a gap is a loss that an earlier repair has accepted. For example, a repair gives up offsets

@@ -14,7 +14,9 @@ import (
 
 // The cleaner only removes a marker after the records of its transaction. So if a log ends inside a transaction, and the
 // producer snapshot after the following gap shows that transaction as over, the gap is a loss even in a compacted topic.
-// Only the batches show which transactions are open, so a reader collects them on its way.
+//
+// MissingMarkers is that proof for every command. It reads the headers of all batches, so a reader collects the open
+// transactions on its way, and only asks for the proof if MayLackMarker expects one.
 
 // OpenTransactions has the transactions that have records in the batches so far, but no marker, by their producers.
 // It is nil as long as no batch was read.
@@ -61,8 +63,8 @@ func (t OpenTransaction) IsOverIn(e *statefile.ProducerEntry) bool {
 	return !e.InTransaction() || beganAnother
 }
 
-// MissingMarker returns the evidence that the gap before a snapshot had the marker of a producer's transaction.
-func (t OpenTransaction) MissingMarker(producer int64, snapshot *logdir.Entry) finding.Claim {
+// missingMarker returns the evidence that the gap before a snapshot had the marker of a producer's transaction.
+func (t OpenTransaction) missingMarker(producer int64, snapshot *logdir.Entry) finding.Claim {
 	says := fmt.Sprintf("producer %d has ended the transaction that begins at offset %d, but no log has the marker", producer, t.First)
 	return finding.Claim{File: snapshot.Path, Says: says, LastOffset: snapshot.ParsedName.BaseOffset - 1}
 }
@@ -92,10 +94,6 @@ func producersIn(snapshot *logdir.Entry) []statefile.ProducerEntry {
 // MayLackMarker reports whether one of the transactions that are open at the end of a log seems to have ended in the gap
 // after it. It reads no log. open is nil if the caller knows nothing about the earlier logs.
 func MayLackMarker(p *logdir.Partition, s *logdir.Segment, open OpenTransactions) bool {
-	next, hasNext := p.FindSegment(p.NextBaseOffset(s.BaseOffset))
-	if !hasNext {
-		return false
-	}
 	if open == nil && s.Log.Size == 0 { // an empty log ends with the transactions with which it began
 		open = OpenTransactions{}
 		for _, e := range producersIn(s.Snapshot) {
@@ -104,18 +102,32 @@ func MayLackMarker(p *logdir.Partition, s *logdir.Segment, open OpenTransactions
 			}
 		}
 	}
-	return endedBefore(p, p.Segments[next].Snapshot, open) != nil
+	return open.EndedAfter(p, s.BaseOffset) != nil
 }
 
-// MissingMarkers returns Known.Unended for a caller that doesn't replay the producers. It reads the headers of all batches.
-func MissingMarkers(ctx context.Context, v *logdir.View) (evidence []finding.Claim) {
-	p, open := v.Loaded(), OpenTransactions{}
+// EndedAfter returns the producers whose transactions are over where the log after the one with a base offset begins.
+func (open *OpenTransactions) EndedAfter(p *logdir.Partition, base int64) (producers []int64) {
+	next, hasNext := p.FindSegment(p.NextBaseOffset(base))
+	if !hasNext {
+		return nil
+	}
+	return endedBefore(p, p.Segments[next].Snapshot, *open)
+}
+
+// MarkerProofs has the evidence that a gap between two segments had a marker, by the last offset of the gap.
+type MarkerProofs map[int64]finding.Claim
+
+// MissingMarkers finds the gaps of a partition that had the marker of a transaction whose records are still there.
+func MissingMarkers(ctx context.Context, v *logdir.View) MarkerProofs {
+	p, open, proofs := v.Loaded(), OpenTransactions{}, MarkerProofs{}
 	var end int64 // the offset after the batches so far
 	checkGapBefore := func(log *logdir.Entry) {
 		if base := log.ParsedName.BaseOffset; end < base {
 			snapshot := p.SegmentOf(log).Snapshot
-			for _, producer := range endedBefore(p, snapshot, open) {
-				evidence = append(evidence, open[producer].MissingMarker(producer, snapshot))
+			for i, producer := range endedBefore(p, snapshot, open) {
+				if i == 0 { // one transaction is enough
+					proofs[base-1] = open[producer].missingMarker(producer, snapshot)
+				}
 				delete(open, producer)
 			}
 			end = base
@@ -131,5 +143,5 @@ func MissingMarkers(ctx context.Context, v *logdir.View) (evidence []finding.Cla
 			end = step.Batch.LastOffset() + 1
 		}
 	}
-	return evidence
+	return proofs
 }
