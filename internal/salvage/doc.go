@@ -26,5 +26,5 @@
 // A hole is a range of offsets for which the files have no readable batch, and the tail is the hole after the last
 // batch. A stretch is a series of a transaction's batches that is followed by a hole, in which its marker may be lost.
 // The witnesses are what may still show the outcome: transaction indexes, producer snapshots, and the headers of
-// damaged batches.
+// damaged batches. A log is unchosen if the user has named or selected only other logs of its partition.
 package salvage

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/assess"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/outcome"
 )
@@ -12,18 +13,18 @@ import (
 // if it is next to damage, or if other files prove it, because compaction also removes whole batches.
 
 // lacking returns what sanity-check reports about offsets that a replica doesn't have. That needs a whole partition or
-// named logs, and not a selection by flags.
-func (j *Job) lacking(replica *Replica, span offsets.Span) (lacks assess.Lacks) {
+// named logs, and not a selection by flags. ended is as in a hole.
+func (j *Job) lacking(replica *Replica, span offsets.Span, ended evidence.OpenTransactions) (lacks assess.Lacks) {
 	p := replica.listing()
 	switch {
 	case p == nil || replica.filter != nil || span.First > span.Last:
 		return nil
-	case replica.partition != nil:
+	case replica.partition != nil && ended == nil:
 		return assess.In(j.store).MissingIn(p, span)
 	}
 	for log := range p.LogsWith(span) {
-		if j.store.IsNamed(log) {
-			lacks = append(lacks, assess.In(j.store).MissingBeside(p, log, assess.LogEnd{Offset: span.First}, span)...)
+		if replica.partition != nil || j.store.IsNamed(log) {
+			lacks = append(lacks, assess.In(j.store).MissingBeside(p, log, assess.LogEnd{Offset: span.First, Open: ended}, span)...)
 		}
 	}
 	return lacks
@@ -35,7 +36,7 @@ func (r *run) beginAtLostOffsets() {
 	if hasNoLog := r.end < 0; hasNoLog {
 		before.Last = offsets.All.Last
 	}
-	if lacks := r.job.lacking(&r.job.Replicas[0], before); lacks != nil {
+	if lacks := r.job.lacking(&r.job.Replicas[0], before, nil); lacks != nil {
 		r.end = max(before.First, lacks[0].Offset)
 	}
 }
@@ -43,12 +44,16 @@ func (r *run) beginAtLostOffsets() {
 // reportHole reports the lost offsets of a range without batches: all of them if there are damaged bytes
 // in their place, and otherwise those that other files prove to have existed.
 func (r *run) reportHole(h hole) {
+	if h.unchosen {
+		r.report.unchosen(h.Span)
+		return
+	}
 	if h.damaged && !h.isTail() {
 		r.report.gap(h.First, h.Last)
 		return
 	}
 	wanted := offsets.Span{First: h.First, Last: min(h.Last, r.stop.last)} // the tail reaches beyond any cut
-	lacks := r.job.lacking(&r.job.Replicas[0], wanted)
+	lacks := r.job.lacking(&r.job.Replicas[0], wanted, h.ended)
 	proved := lacks.Proved()
 	if h.damaged { // the end of the tail is unknown, so the summary reports it as TailDamaged
 		r.hasLostEnd = proved != nil
@@ -57,7 +62,9 @@ func (r *run) reportHole(h hole) {
 	for _, lost := range proved {
 		r.report.gap(max(lost.Offset, wanted.First), min(lost.LastOffset, wanted.Last))
 	}
-	excusesHole := func(other Replica) bool { return other.partition != nil && r.job.lacking(&other, wanted) == nil }
+	excusesHole := func(other Replica) bool {
+		return other.partition != nil && r.job.lacking(&other, wanted, h.ended) == nil
+	}
 	if len(lacks) > len(proved) && !slices.ContainsFunc(r.job.Replicas, excusesHole) {
 		r.report.summary.MayLackSegments = true
 	}

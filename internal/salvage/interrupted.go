@@ -65,6 +65,7 @@ type interruptions struct {
 	coordinatorEpochs map[int64]int32        // from each producer's last marker with a coordinator epoch above 0
 	decoder           recordbatch.Decoder
 	appended          offsets.Spans // see Sources.Appended
+	copiedMarkers     []Marker      // those in unchosen logs
 }
 
 func newInterruptions(earlier Earlier) *interruptions {
@@ -145,11 +146,12 @@ func (n *interruptions) add(entry *intact.Entry) {
 	}
 }
 
-// end returns the interrupted transactions, given the log end offset.
-func (n *interruptions) end(offset int64) []*interrupted {
-	// The offsets after the end count as one more hole, because the marker of an open transaction may be lost
-	// there. The field lost marks a hole that is due to damage, or to a file that is missing or ends too early.
-	n.hole(hole{First: offset, Last: math.MaxInt64, lost: true})
+// end returns the interrupted transactions. The offsets after the last batch count as one more hole, because the marker of an
+// open transaction may be lost there. That tail is empty if an unchosen log begins in its place.
+func (n *interruptions) end(tail hole) []*interrupted {
+	if tail.First <= tail.Last {
+		n.hole(tail)
+	}
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
 		n.open[producer].endStretch(n.holes, math.MaxInt64)
 		for i := range n.open[producer].stretches {

@@ -34,13 +34,15 @@ type Transaction struct {
 // choice: no consumer can fetch it, so its marker only has to end it, and an abort exposes nothing if the log start is lowered later.
 func (t Transaction) isDeleted(logStart int64) bool { return t.LastOffset < logStart }
 
-// Marker is a transaction marker to write in place of a lost one.
+// Marker is a transaction marker to write in place of one that the chosen logs lack.
 type Marker struct {
 	Transaction
 	Offset  int64   `json:"offset"`
 	Outcome Outcome `json:"outcome"`
-	// Proved means that a transaction index, the coordinator's log or the log cleaner shows the outcome.
+	// Proved means that a transaction index, the coordinator's log, the log cleaner or the marker itself shows the outcome.
 	Proved bool `json:"proved"`
+	// CopiedFrom is the log that has the marker, if it isn't lost, but only outside of the logs that the user has chosen.
+	CopiedFrom string `json:"-"`
 	// Batch is the encoded marker, with the leader epoch of the transaction's last batch.
 	Batch []byte `json:"-"`
 }

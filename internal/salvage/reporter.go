@@ -40,9 +40,11 @@ func (r *reporter) say(e Event) {
 	}
 }
 
-// marked records a transaction marker that was written in place of a lost one.
+// marked records a transaction marker that was written in place of one that the chosen logs lack.
 func (r *reporter) marked(m *Marker) {
-	r.summary.Markers++
+	if m.CopiedFrom == "" {
+		r.summary.Markers++
+	}
 	r.flushSalvaged()
 	r.say(&Marked{"marker", r.name, *m})
 }
@@ -219,6 +221,11 @@ func (r *reporter) gap(first, last int64) {
 	}
 	r.flush() // what explains the gap comes first
 	r.say(&Gap{Type: "gap", Partition: r.name, FirstOffset: Offset(first), LastOffset: Offset(last)})
+}
+
+// unchosen counts the offsets of a log that the user hasn't chosen, except those that were deleted.
+func (r *reporter) unchosen(span offsets.Span) {
+	r.summary.UnchosenOffsets += max(0, span.Last-max(span.First, int64(r.summary.LogStartOffset))+1)
 }
 
 // flush reports everything that is still being combined.

@@ -36,6 +36,7 @@ func (all *suspects) consider(h hole) {
 		return // nothing is damaged or missing here, as in a gap from compaction
 	}
 	w := all.witnesses
+	h.Last -= h.inNextLog
 	if h.isTail() {
 		// This hole is everything after the last batch. A transaction may simply be open there, so the
 		// hole only counts as far as another file shows that the log once continued.

@@ -113,8 +113,11 @@ func (v *View) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	if s.DeletedOffsets > 0 && !v.Quiet {
 		v.Fit("  not counted as missing: %s below the log start offset", text.Count(s.DeletedOffsets, "offset"))
 	}
+	if s.UnchosenOffsets > 0 && !v.Quiet {
+		v.Fit("  not counted as missing: %s in the logs between those that you chose", text.Count(s.UnchosenOffsets, "offset"))
+	}
 	// LostOffsets only counts proven losses. Other offsets without a record may be due to compaction.
-	if unexplained := offsets - s.Records - s.LostOffsets - s.DeletedOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
+	if unexplained := offsets - s.Records - s.LostOffsets - s.DeletedOffsets - s.UnchosenOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
 		v.Fit("  %s", emptyOffsets(s, unexplained))
 	}
 	switch {
