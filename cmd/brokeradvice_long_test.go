@@ -82,7 +82,7 @@ var adviceTrials = map[finding.Code]adviceTrial{
 	finding.CleanerOffsetLeftBehind: {
 		situation: named("moved without its cleaner offset"), step: "kafsck repair LOGDIR OTHER-LOGDIR", shows: `(?s)cleaner-offset-checkpoint.*--apply`,
 	},
-	finding.LogStartOutdated: {situation: (*brokerScene).withAnOldLogStart, step: "while the broker is stopped, write the offset", byHand: func(s *brokerScene) {
+	finding.LogStartOutdated: {situation: (*brokerScene).withAnOldLogStart, step: "only if you know that the records were deleted on purpose", byHand: func(s *brokerScene) {
 		s.changeLogStart("erased 0 0\n", "erased 0 50\n")
 	}},
 	finding.RetentionDue: {situation: (*brokerScene).aMonthLater, step: "to keep the records, set log.retention.ms=-1", byHand: func(s *brokerScene) {

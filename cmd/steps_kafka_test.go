@@ -64,7 +64,7 @@ var trials = []struct {
 	{"time unit", timeUnitTrial, []string{
 		"make the producer send milliseconds", "for seconds: to keep the existing records", "for microseconds or nanoseconds: to free the space",
 	}},
-	{"abort", abortTrial, []string{"kafka-transactions.sh --bootstrap-server HOST:9092 abort --"}},
+	{"abort", abortTrial, nil}, // only kafsck transactions prints that command
 }
 
 // elsewhere lists steps that need more than the files.
@@ -83,7 +83,7 @@ var undoing = []string{
 	"take the cluster.id from another node", "with ZooKeeper, first check that ZooKeeper still has its data",
 	"if this node had a different volume before", "if only the configuration changed", "if the broker had data there",
 	"move the directory back to the log dir", "do nothing if this is only a note",
-	"while the broker is stopped, write the offset at which the leader epochs begin",
+	"only if you know that the records were deleted on purpose", "if nobody deleted the records, restore leader-epoch-checkpoint",
 }
 
 // triedByOthers lists steps that other tests carry out, with Kafka as the judge.
