@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// answer returns all that explain says about a cause.
+// answer returns all that explain says about a cause, except for the check with which it always ends.
 func answer(c *Cause) string {
-	parts := append([]string{c.Title, c.Why, c.Next().Line()}, c.Remedies()...)
+	parts := append([]string{c.Title, c.Why, c.examination().Line()}, c.Remedies()...)
 	for _, p := range c.PossibleCauses {
 		parts = append(parts, p.Text)
 	}

@@ -2,6 +2,7 @@ package serverlog
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -12,8 +13,47 @@ import (
 // This file chooses the command that kafsck explain suggests for a cause. Unknown parts of its place are printed as
 // placeholders, such as LOGDIR.
 
-// Next returns what to run on the broker's machine; nothing if the files aren't the cause.
+// Next returns what to run on the broker's machine. It always ends with kafsck status, because a message doesn't show that the
+// files are intact. For example, a startup that fails at a missing key store empties the checkpoint of log start offsets.
 func (c *Cause) Next() advice.Step {
+	check := advice.CheckBeforeStart(c.logDirWords()...).
+		WithInstruction("before you start or restart the broker, check whether that is safe (this changes nothing)")
+	step := c.examination()
+	if step.IsZero() {
+		check.Why = "this message doesn't show whether the broker's files are intact"
+		return check
+	}
+	if c.Restarted {
+		step.Instruction = "if the problem is still there, " + step.Instruction
+	}
+	if !step.EndsWithStatus() {
+		step.Later = append(step.Later, check)
+	}
+	return step
+}
+
+// NextForAny returns the step for an exception that can have any of several causes, if the operator can't narrow them down. It
+// is that of the first cause which a check of the files can find, or else of the first cause.
+func NextForAny(causes []*Cause) advice.Step {
+	withCode := slices.IndexFunc(causes, func(c *Cause) bool { return c.Code != "" })
+	step := causes[max(0, withCode)].Next()
+	step.Why = ""
+	return step.WithInstruction("otherwise, " + step.Instruction)
+}
+
+// Details returns the step that explains the finding of a cause, or the zero Step if the message doesn't prove one.
+func (c *Cause) Details() advice.Step {
+	if !c.HasCertainCode() {
+		return advice.Step{}
+	}
+	return advice.Explain(string(c.Code))
+}
+
+// HasCertainCode reports whether a cause has a code, and its message has no other possible explanation.
+func (c *Cause) HasCertainCode() bool { return c.Code != "" && len(c.PossibleCauses) == 0 }
+
+// examination returns the step that finds out more about the cause, or the zero Step if that isn't in the log dirs.
+func (c *Cause) examination() advice.Step {
 	switch status := advice.Kafsck("status"); {
 	case c.nextCommand != nil:
 		return c.nextCommand(&c.Place) // the message has a command of its own, such as showRecord below
@@ -25,8 +65,6 @@ func (c *Cause) Next() advice.Step {
 		return checkOwners(&c.Place)
 	case c.Code.Area() == finding.AreaStart, c.Code == finding.PartitionDuplicate, c.Code == finding.MetaPropertiesConflict:
 		return advice.Do("check all log dirs against the broker's configuration", status.Args("--config", "server.properties"))
-	case len(c.PossibleCauses) > 0:
-		return advice.Do("check the files to find out which cause applies (this changes nothing)", status.Args("--full").With(c.logDirWords()...))
 	default:
 		return advice.Do("check the broker's files (this changes nothing)", status.Args("--full").With(c.logDirWords()...))
 	}
@@ -71,7 +109,8 @@ func showRecord(p *Place) advice.Step {
 	return advice.Do("show the record at which the consumer fails", dump.With(p.replica()))
 }
 
-// findLargeSnapshots lists the producer snapshots above 1 MiB. Each producer takes 46 bytes.
+// findLargeSnapshots lists the producer snapshots above 1 MiB. Each producer takes 46 bytes. Such a snapshot
+// is valid, so kafsck status wouldn't name it.
 func findLargeSnapshots(p *Place) advice.Step {
 	find := advice.Run("find").With(p.logDirWords()...).Args("-name", "*.snapshot", "-size", "+1024k")
 	return advice.Do("after you have raised -Xmx, look for partitions with more than about 20,000 producers", find)

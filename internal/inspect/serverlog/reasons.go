@@ -108,10 +108,6 @@ func (r *Reason) saysWhy() bool { return !r.vague() && r.Kind != ResultOfEarlier
 // showsFaultOfLogDirs reports whether the message names a cause that is in the broker's files or disks.
 func (r *Reason) showsFaultOfLogDirs() bool { return r.Kind == CauseInLogDirs && r.saysWhy() }
 
-// RulesOutFiles reports whether the message proves a cause outside of the log dirs. A routine
-// message doesn't: the node that doesn't answer may have a full disk.
-func (r *Reason) RulesOutFiles() bool { return r.Kind == CauseOutsideLogDirs && !r.vague() }
-
 // vague reports whether another message of the log may say more about the same failure.
 func (r *Reason) vague() bool {
 	return r.causeIsInException || r.namesOnlyComponent || r.Kind == Unknown

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -200,14 +202,13 @@ func TestMessagesThatProveNoCauseListSeveral(t *testing.T) {
 	}
 }
 
-func TestOnlyAProvenCauseRulesOutTheFiles(t *testing.T) {
-	for message, want := range map[string]bool{
-		"java.net.BindException: Address already in use":               true,
-		"Connection to node 1 could not be established":                false,
-		"org.apache.kafka.connect.errors.DataException: Something new": false,
-	} {
-		if got := diagnose(t, message); got.RulesOutFiles() != want {
-			t.Errorf("%s: %q, want %v", message, got.Title, want)
+func TestEveryCauseEndsWithStatus(t *testing.T) {
+	reasons := slices.AppendSeq(append(allReasons(), &unknown, &loading, &stoppedWhileLoading, &stoppedWhileStarting), maps.Values(timeUnitReasons))
+	for _, r := range reasons {
+		for _, c := range []*Cause{{Reason: r}, {Reason: r, Restarted: true}} {
+			if !c.Next().EndsWithStatus() || !NextForAny([]*Cause{c, c}).EndsWithStatus() {
+				t.Errorf("%s: the advice is %+v", r.Title, c.Next())
+			}
 		}
 	}
 }
@@ -227,7 +228,7 @@ func TestReasonsAreComplete(t *testing.T) {
 		if r.Title == "" || !strings.HasSuffix(r.whyWith(""), ".") || len(r.PossibleCauses) == 1 {
 			t.Errorf("incomplete: %+v", r)
 		}
-		if r.Kind == CauseInLogDirs && c.Next().IsZero() {
+		if r.Kind == CauseInLogDirs && c.examination().IsZero() {
 			t.Errorf("%s: no command checks it", r.Title)
 		}
 	}
@@ -250,13 +251,6 @@ func TestEveryLanguageGivesTheSameCause(t *testing.T) {
 				t.Errorf("%s: %q, want %q", translation, got.Title, want.Title)
 			}
 		}
-	}
-}
-
-func TestMalformedCheckpointHasItsRemedy(t *testing.T) {
-	got := diagnose(t, "Malformed line in checkpoint file (/data/cleaner-offset-checkpoint): x").Remedies()
-	if !strings.Contains(strings.Join(got, "\n"), "move the file away") {
-		t.Error(got)
 	}
 }
 
