@@ -3,7 +3,6 @@ package scrubview
 import (
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts/remote"
 	"github.com/kafsck/kafsck/internal/inspect/scrub"
 	"github.com/kafsck/kafsck/internal/outcome"
@@ -21,8 +20,8 @@ func Scrubbed(p *ui.Printer, v *scrub.Verified) error {
 	return p.Err()
 }
 
-// Scrub shows the summary of a run with this state directory, and sets the exit code.
-func Scrub(p *ui.Printer, from *store.Store, s *scrub.Summary, state string) {
+// Scrub shows the summary of a run, and sets the exit code.
+func Scrub(p *ui.Printer, from *store.Store, s *scrub.Summary) {
 	p.StopProgress()
 	p.NoteGone()
 	p.Record(s.Outcome)
@@ -42,7 +41,7 @@ func Scrub(p *ui.Printer, from *store.Store, s *scrub.Summary, state string) {
 		for _, sentence := range append(shortfalls(s), scrubVerdict(s)) {
 			p.Fit("%s", sentence)
 		}
-		p.Next(s.Next(from, p.Faults(), state))
+		p.Next(s.Next(from, p.Faults()))
 	}
 }
 
@@ -99,10 +98,5 @@ func Digest(p *ui.Printer, w *remote.Written) {
 		return
 	}
 	p.Line("wrote %s: broker %d, %s, %s", text.Quote(w.File), w.BrokerID, text.Count(w.Partitions, "partition"), text.Size(w.Bytes))
-	step := advice.Do("to repair a cluster that is down, keep all brokers stopped, and run scrub --digest on each of the others too")
-	step.Why = "this file is a digest: a summary of this broker's logs, with which kafsck can plan a repair on other machines. " +
-		"To see whether this broker needs a repair, use kafsck status"
-	step.More = []advice.Step{advice.Do("then copy all digests to each broker's machine, and plan the repair there (DIGEST... are the copied files)",
-		advice.Kafsck("repair").With(advice.Placeholder("LOGDIR"), advice.Placeholder("DIGEST...")))}
-	p.Next(step)
+	p.Next(scrub.AfterDigest())
 }
