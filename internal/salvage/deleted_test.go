@@ -2,9 +2,11 @@ package salvage
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/raw"
@@ -79,8 +81,8 @@ func TestALostCheckpointIsReported(t *testing.T) {
 	}
 }
 
-// Only a fixture loses the batches that the leader epochs show as deleted. A rescue keeps them, and hides them if their
-// checkpoint was lost.
+// Only a fixture loses the batches that the leader epochs show as deleted. A rescue keeps them, and leaves the question
+// open if their checkpoint was lost.
 func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 	everything := Options{Range: &offsets.Span{First: 0, Last: 3}}
 	for name, c := range map[string]struct {
@@ -88,12 +90,12 @@ func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 		isCopy, isMoved bool
 		options         Options
 		batches         int64
-		isHidden        bool
+		isInQuestion    bool
 	}{
 		"a fixture":                         {log: "a b c d", options: everything, batches: 2},
 		"a fixture from a copy":             {log: "a b c d", isCopy: true, options: everything, batches: 2},
-		"a rescue":                          {log: "a b c d", batches: 4, isHidden: true},
-		"a rescue whose epochs may be late": {log: "a | b c d", batches: 4, isHidden: true},
+		"a rescue":                          {log: "a b c d", batches: 4, isInQuestion: true},
+		"a rescue whose epochs may be late": {log: "a | b c d", batches: 4, isInQuestion: true},
 		"a rescue from a copy":              {log: "a b c d", isCopy: true, batches: 4},
 		"for another log dir":               {log: "a b c d", isMoved: true},
 	} {
@@ -117,8 +119,44 @@ func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 			batches += s.Batches
 		}
 		checkpoint, _ := os.ReadFile(filepath.Join(request.OutDir, "log-start-offset-checkpoint"))
-		if isHidden := string(checkpoint) == "0\n1\nt 0 2\n"; batches != c.batches || isHidden != c.isHidden {
+		if batches != c.batches || strings.Contains(string(checkpoint), "t 0") {
 			t.Errorf("%s: %d batches, and the checkpoint %q", name, batches, checkpoint)
+		}
+		if isRescue := c.options.Range == nil && !c.isMoved; isRescue && hasLostLogStart(t, request.OutDir, "t-0") != c.isInQuestion {
+			t.Errorf("%s: the result's log start is in question: %v", name, !c.isInQuestion)
+		}
+	}
+}
+
+// hasLostLogStart reports whether kafsck status asks about the first records of a partition.
+func hasLostLogStart(t *testing.T, logDir, name string) bool {
+	t.Helper()
+	s, err := store.Open(t.Context(), []string{logDir}, store.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	p, err := s.FS().Partition(filepath.Join(logDir, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.LogStartLostAtStartup(p) != nil
+}
+
+// A log whose records are all deleted has a single leader epoch at its end, which the result must keep.
+func TestTheResultAsksAboutEveryLostLogStart(t *testing.T) {
+	const log, end = "a b | c d", 4
+	for start := range end + 1 {
+		dir := replicaOf(t, log)
+		if err := os.WriteFile(filepath.Join(dir, "leader-epoch-checkpoint"), fmt.Appendf(nil, "0\n1\n0 %d\n", start), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		inSource := hasLostLogStart(t, asLogDir(t, dir), "t-0")
+		request := Request{OutDir: filepath.Join(t.TempDir(), "out")}
+		err := call{Paths: []string{dir}, Request: request}.run(t.Context(), nil, new(result).tell)
+		inResult := hasLostLogStart(t, request.OutDir, "t-0")
+		if want := start > 0; inSource != want || inResult != want || (err != nil) != want {
+			t.Errorf("epochs from offset %d: in question in the source %v, in the result %v; %v", start, inSource, inResult, err)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // This file decides what becomes of the records that only the leader epochs show as deleted. A fixture is meant for other
 // people, and leaves them out. Any other result may be the last copy, so it keeps them. If the source has lost its checkpoint,
-// the result hides them with its own, and the run ends with a decision.
+// the checkpoints of the result lack the partition too, so that kafsck status asks the same question about both.
 
 // suggestedStart is the log start offset that the leader epochs of a source show.
 type suggestedStart struct {
@@ -40,12 +40,11 @@ func (s *suggestedStart) doubt() error {
 	return store.LostLogStartError{Partition: s.source, Offset: s.Offset}
 }
 
-// checkpointedStart returns the job's entry for the checkpoint of a new log dir.
-func (j *Job) checkpointedStart() int64 {
-	if s := j.suggestedStart; s != nil && !s.Remote && s.isLost {
-		return s.Offset
-	}
-	return j.LogStart
+// hasLostStart reports whether nobody has decided yet whether the first records of the result are deleted. A start that
+// another replica proves settles that.
+func (j *Job) hasLostStart() bool {
+	s := j.suggestedStart
+	return s != nil && !s.Remote && s.isLost && j.LogStart <= 0
 }
 
 // heedSuggestedStarts applies the suggested starts to the results, and says how. It drops the jobs that would bring deleted
@@ -64,12 +63,11 @@ func (n *session) heedSuggestedStarts() {
 			n.listener.Note("note: the result leaves out %s", records)
 		case isForOtherLogDir && s.isLost:
 			n.listener.ReportIfError(fmt.Errorf("%s: not salvaged, because nothing in %s would hide its deleted records. "+
-				"Either decide about them first, or salvage it without --for, and then salvage that result with --for", s.source.Path, n.For))
+				"Decide about them first with kafsck repair, either in the source or in a result without --for", s.source.Path, n.For))
 			return true
-		case j.Fit == nil && j.checkpointedStart() == s.Offset:
-			n.listener.Note("note: the result keeps %s, but hides them. If nobody deleted them, set that offset to 0 in its %s before you start a broker on it",
-				records, logdir.KindLogStarts)
-		case !s.isLost:
+		case j.Fit == nil && j.hasLostStart():
+			n.listener.Note("note: the result keeps %s. Before you start a broker on it, run kafsck status on it, which asks whether to hide them", records)
+		case j.Fit == nil, !s.isLost:
 			n.listener.Note("note: nothing in the result hides %s", records)
 		}
 		return false

@@ -39,7 +39,8 @@ func (e *UndecidedError) Error() string {
 		"Choose it with --undecided abort or --undecided commit", text.FirstFew(e.Partitions), which, text.Count(records, "record"))
 }
 
-// Step returns the commands that make the choice. again is the user's command without --out-dir and --resume.
+// Step returns a command for each outcome. It recommends neither, because the wrong one hides committed records or exposes
+// aborted ones. again is the user's command without --out-dir and --resume.
 func (e *UndecidedError) Step(again advice.Command, r *Request) advice.Step {
 	output := advice.Run("--out-dir").Paths(r.OutDir)
 	switch {
@@ -51,9 +52,11 @@ func (e *UndecidedError) Step(again advice.Command, r *Request) advice.Step {
 	choose := func(outcome Outcome) advice.Command {
 		return slices.Concat(again, advice.Run("--undecided", string(outcome)), output)
 	}
-	step := advice.Do("find out whether the application committed. If it didn't, or if you can't tell, hide these records from read_committed consumers",
-		choose(Abort))
-	step.More = []advice.Step{advice.Do("if it committed, let those consumers read them", choose(Commit))}
+	step := advice.Do("find out whether the application committed, and then run one of these commands")
+	step.More = []advice.Step{
+		advice.Do("if it committed, let read_committed consumers read these records", choose(Commit)),
+		advice.Do("if it didn't commit, hide them from those consumers", choose(Abort)),
+	}
 	return step
 }
 

@@ -11,5 +11,7 @@
 //   - .kafka_cleanshutdown: every segment has just been checked, so the broker
 //     needn't do it again
 //   - log-start-offset-checkpoint: what DeleteRecords has deleted stays hidden
+//   - recovery-point-offset-checkpoint, only if a source has lost a log start offset: it
+//     lacks that partition, so that kafsck status asks about its first records
 //   - server.properties, mirror.properties, README.txt
 package standalone

@@ -116,7 +116,16 @@ func mirror(names []string) []byte {
 
 // readme returns the instructions for people. KAFKA is a placeholder for the
 // directory of a release. left are the topics that MirrorMaker doesn't copy.
-func readme(left []string) []byte {
+func readme(left []string, hasLostStart bool) []byte {
+	check := ""
+	if hasLostStart {
+		check = `The first records of some partitions may have been deleted on purpose, and the broker
+would serve them again. Decide about them first, and go on when this command says yes:
+
+    kafsck status .
+
+`
+	}
 	note := ""
 	if len(left) > 0 {
 		note = fmt.Sprintf(`
@@ -128,7 +137,7 @@ Create them in the other cluster, and salvage them again with --for LOGDIR.
 node, listens only on %[1]s, and deletes nothing. Unpack Kafka 3.9 or newer
 anywhere, and run these commands here; KAFKA is where you unpacked it.
 
-Start the broker:
+%[3]sStart the broker:
 
     KAFKA/bin/kafka-server-start.sh server.properties
 
@@ -155,5 +164,5 @@ and the command that ends it:
 
 The partitions don't fit into the log dir of another broker as they are. For that,
 salvage them again with --for LOGDIR.
-`, address, note)
+`, address, note, check)
 }

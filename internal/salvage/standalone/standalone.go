@@ -45,7 +45,7 @@ func newID() (id statefile.UUID) {
 // meta.properties goes first, so that no broker can start while the metadata log is missing.
 var names = []string{
 	logdir.KindMetaProperties.String(), metadata.Directory, logdir.KindCleanShutdown.String(),
-	logdir.KindLogStarts.String(), serverProperties, mirrorProperties, readmeText,
+	logdir.KindLogStarts.String(), logdir.KindRecoveryPoints.String(), serverProperties, mirrorProperties, readmeText,
 }
 
 // Owns reports whether Write creates a file of this name.
@@ -55,6 +55,8 @@ func Owns(name string) bool { return slices.Contains(names, name) }
 type Partition struct {
 	Name     string
 	LogStart int64 // −1 if unknown
+	// HasLostStart means that nobody has decided yet whether its first records are deleted.
+	HasLostStart bool
 }
 
 // Broker is the result of Write, as the command reports it: the directory on which Kafka can now start, the number
@@ -65,6 +67,8 @@ type Broker struct {
 	Topics    int    `json:"topics"`
 	Server    string `json:"server"` // its configuration
 	Readme    string `json:"readme"`
+	// HasLostStart means that kafsck status asks about the first records of some partition.
+	HasLostStart bool `json:"-"`
 }
 
 // Write turns the directory out, which has the salvaged partitions saved, into a log dir. from holds the inputs of the
@@ -110,19 +114,25 @@ func Write(ctx context.Context, from *store.Store, out *place.Dir, sources []str
 	// Some releases of MirrorMaker skip certain topics because of their names. Those (left) are listed in the readme
 	// instead of MirrorMaker's configuration.
 	copied, left := mirrored(plan.Topics)
+	hasLostStart := slices.ContainsFunc(saved, func(p Partition) bool { return p.HasLostStart })
 	err = out.Write(sources, func(set *place.Set) error {
+		if hasLostStart {
+			if err := set.WriteFile(logdir.KindRecoveryPoints.String(), recoveryPoints(dir, saved)); err != nil {
+				return err
+			}
+		}
 		return errors.Join(
 			plan.Write(ctx, set),
 			set.WriteFile(logdir.KindLogStarts.String(), logStarts(dir, saved)),
 			set.WriteFile(serverProperties, server(path)),
 			set.WriteFile(mirrorProperties, mirror(copied)),
-			set.WriteFile(readmeText, readme(left)),
+			set.WriteFile(readmeText, readme(left, hasLostStart)),
 		)
 	})
 	if err != nil {
 		return nil, err
 	}
-	broker := &Broker{"salvage-broker", filepath.Clean(out.Path("")), len(plan.Topics), out.Path(serverProperties), out.Path(readmeText)}
+	broker := &Broker{"salvage-broker", filepath.Clean(out.Path("")), len(plan.Topics), out.Path(serverProperties), out.Path(readmeText), hasLostStart}
 	// meta.properties comes last, because a broker that starts without the metadata log marks all partitions as stray.
 	return broker, out.Write(sources, func(set *place.Set) error {
 		const noComment = ""
@@ -161,6 +171,22 @@ func logStarts(dir *metadata.LogDir, saved []Partition) []byte {
 	for _, r := range dir.Replicas {
 		if start := starts[filepath.Base(r.Path)]; start > 0 {
 			entries = append(entries, statefile.CheckpointEntry{Topic: r.Topic, Partition: r.Partition, Offset: start})
+		}
+	}
+	return statefile.AppendOffsetCheckpoint(nil, entries)
+}
+
+// recoveryPoints returns a recovery-point-offset-checkpoint that lists all partitions except those with a lost log start. A
+// failed startup leaves its checkpoints like that, so kafsck status asks about these partitions, and about no others.
+func recoveryPoints(dir *metadata.LogDir, saved []Partition) []byte {
+	hasLostStart := map[string]bool{}
+	for _, p := range saved {
+		hasLostStart[p.Name] = p.HasLostStart
+	}
+	var entries []statefile.CheckpointEntry
+	for _, r := range dir.Replicas {
+		if !hasLostStart[filepath.Base(r.Path)] {
+			entries = append(entries, statefile.CheckpointEntry{Topic: r.Topic, Partition: r.Partition})
 		}
 	}
 	return statefile.AppendOffsetCheckpoint(nil, entries)

@@ -37,7 +37,7 @@ func TestMirrorProperties(t *testing.T) {
 			t.Errorf("%s is missing in\n%s", line, text)
 		}
 	}
-	if text := string(readme(left)); !strings.Contains(text, `doesn't copy them: ["__heartbeat" "pay-internal"].`) {
+	if text := string(readme(left, false)); !strings.Contains(text, `doesn't copy them: ["__heartbeat" "pay-internal"].`) {
 		t.Error(text)
 	}
 }
