@@ -13,7 +13,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file chooses the advice with which kafsck recovery ends.
+// This file has the advice with which kafsck recovery ends. That is the step of status, whose verdict recovery shares, except
+// where a forecast covers less than status does.
 
 // Advice returns the "next:" line of recovery. paths are the PATHs that the user gave.
 func (f *Forecast) Advice(paths []string) advice.Step {
@@ -29,10 +30,11 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 		step.Why = "startup would succeed, but " + f.unloadableRisk.Message()
 		return step
 	}
-	return f.withFasterStart(f.forSafeStart(paths))
+	return f.forSafeStart(paths)
 }
 
 // besideRunningBroker returns the advice of recovery if nothing speaks against the next startup of a running broker.
+// The step of status would be to start that broker.
 func (f *Forecast) besideRunningBroker(paths []string) advice.Step {
 	if len(paths) == 0 { // the log dirs come from --config
 		for _, d := range f.Dirs {
@@ -44,48 +46,39 @@ func (f *Forecast) besideRunningBroker(paths []string) advice.Step {
 	return step
 }
 
-// forSafeStart returns the advice of recovery if the broker may start.
+// forSafeStart returns the advice of recovery if nothing that it has read speaks against startup.
 func (f *Forecast) forSafeStart(paths []string) advice.Step {
 	// A partition that is named without its log dir (which is then not FullyChecked) is always simulated as after a
 	// crash. That is misleading if the log dir was shut down cleanly.
 	cleanDir := slices.IndexFunc(f.Dirs, func(d *facts.LogDir) bool { return !d.FullyChecked && d.Clean })
+	isOfCopies := slices.ContainsFunc(f.Dirs, func(d *facts.LogDir) bool { return d.OutsideLogDir })
 	// The worst problem is left to startup, but isn't harmless: the broker must fetch records again.
 	fetchesAgain := len(f.Problems) > 0 && f.Problems[0].Action == advice.ToStart && !f.Problems[0].Harmless
+	startupRepairsLog := (fetchesAgain || f.Lost.Any()) && !isOfCopies
+	check := advice.Kafsck("status", "--full")
+	step := advice.Step{Instruction: "check whether it is safe to start the broker"}
 	switch {
 	case cleanDir >= 0:
-		return advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[cleanDir].Path))
-	case fetchesAgain:
-		return advice.Step{Why: "the broker handles the problem by itself: " + f.Problems[0].Why, Instruction: f.startInstruction()}
-	case f.Lost.Any(): // startup removes bytes from a log
-		return advice.Step{Why: "startup would only remove damaged bytes, and would lose no intact records", Instruction: f.startInstruction()}
-	case len(paths) == 0: // there is no path to put into a sanity-check command
-		return advice.Do(f.startInstruction())
-	}
-	if f.Unchosen > 0 { // the broker also loads the partitions that the user has left out, and needs room for them
-		command := advice.Kafsck("status", "--full")
+		step = advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[cleanDir].Path))
+	case f.Unchosen > 0: // the broker also loads the partitions that the user has left out, and needs room for them
 		for _, d := range f.Dirs {
-			command = command.Paths(d.Path)
+			check = check.Paths(d.Path)
 		}
-		step := advice.Do("check whether it is safe to start the broker", command)
 		step.Why = "the selected partitions would load, but the other partitions were not checked"
-		return step
+		step.Commands = []advice.Command{check}
+	case startupRepairsLog && !f.Next.IsZero() && !f.Next.ReadOnly:
+		return f.Next // it has the faster start already
+	case len(paths) == 0: // the log dirs come from --config
+		step = advice.Do("start the broker")
+	default: // a forecast says little about the segments that startup doesn't read
+		step.Why = "startup would succeed, but a broker doesn't notice every kind of damage"
+		step.Commands = []advice.Command{check.Paths(paths...)}
 	}
-	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
-	step.Why = "startup would succeed, but a broker doesn't notice every kind of damage"
-	return step
+	return f.withFasterStart(step)
 }
 
-// startInstruction returns the instruction for a forecast that has nothing against startup. A broker loads all its
-// partitions, so a forecast for only some of them isn't enough.
-func (f *Forecast) startInstruction() string {
-	isPartial := f.Unchosen > 0 || slices.ContainsFunc(f.Dirs, func(d *facts.LogDir) bool { return d.OutsideLogDir })
-	if isPartial {
-		return checkOthersAndStart
-	}
-	return "start the broker"
-}
-
-// beforeStart returns the advice of recovery if the broker may not start yet.
+// beforeStart returns the step of status if the broker may not start yet. A forecast has no headline with the answer, so the
+// step's explanation gives it.
 func (f *Forecast) beforeStart() advice.Step {
 	const notYet = "don't start the broker yet: "
 	if f.needsNewerRelease || f.diskFails { // the release in --kafka-version or the disk can't read the logs, and Next already says so

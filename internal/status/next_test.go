@@ -188,13 +188,7 @@ func TestTheNextStepOfRecovery(t *testing.T) {
 	forbid := func(next advice.Step) func(*Forecast) {
 		return func(f *Forecast) { f.Start, f.Next = facts.No, next }
 	}
-	with := func(changes ...func(*repair.Remedy)) func(*Forecast) {
-		return func(f *Forecast) {
-			f.Problems = append(f.Problems, problemWith(finding.LogGarbage, changes...))
-			f.Problems[0].Why = "it fetches"
-		}
-	}
-	const check = "kafsck sanity-check"
+	const check = "kafsck status --full"
 	for name, c := range map[string]struct {
 		change func(*Forecast)
 		want   string
@@ -207,10 +201,8 @@ func TestTheNextStepOfRecovery(t *testing.T) {
 		"one partition after a clean shutdown": {func(f *Forecast) { f.Dirs = []*facts.LogDir{{Clean: true}} }, "kafsck recovery"},
 		"one partition after a crash":          {func(f *Forecast) { f.Dirs = []*facts.LogDir{{}} }, check},
 		"a log dir after a clean shutdown":     {func(f *Forecast) { f.Dirs = []*facts.LogDir{{Clean: true, FullyChecked: true}} }, check},
-		"a follower fetches what it loses":     {with(leftToStartup), "it fetches"},
-		"a problem that startup leaves alone":  {with(), check},
-		"harmless damage":                      {with(leftToStartup, func(p *repair.Remedy) { p.Harmless = true }), check},
-		"an incomplete batch is truncated":     {func(f *Forecast) { f.Lost.Bytes = 58 }, "no intact records"},
+		"a problem that startup leaves alone":  {func(f *Forecast) { f.Next = advice.Do("start the broker") }, check},
+		"an incomplete batch is truncated":     {func(f *Forecast) { f.Lost.Bytes, f.Next = 58, advice.Do("start the broker") }, "| start the broker"},
 	} {
 		f := &Forecast{&Report{Start: facts.Yes}, new(facts.Forecast)}
 		c.change(f)
