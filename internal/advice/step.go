@@ -204,6 +204,9 @@ func (s Step) WithInstruction(instruction string) Step {
 	return s
 }
 
+// Abridged returns a sentence in the place of a step whose commands don't fit on the screen.
+func (s Step) Abridged(sentence string) Step { return Step{Instruction: sentence, Purpose: s.Purpose} }
+
 // WithRecheck returns the step with a reminder that it doesn't solve every problem.
 func (s Step) WithRecheck() Step {
 	if !slices.ContainsFunc(s.More, func(other Step) bool { return other.IsReminder }) {

@@ -138,3 +138,12 @@ func Capitalized(phrase string) string {
 	}
 	return strings.ToUpper(phrase[:1]) + phrase[1:]
 }
+
+// CommaList returns text such as "1,2,3".
+func CommaList(numbers []int32) string {
+	parts := make([]string, len(numbers))
+	for i, n := range numbers {
+		parts[i] = Int(n)
+	}
+	return strings.Join(parts, ",")
+}

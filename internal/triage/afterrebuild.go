@@ -125,9 +125,9 @@ func (r RebuildRun) FollowUp() FollowUp {
 	return WriteFiles // after a dry run or --out-dir, the broker's own files still need the rebuild
 }
 
-// WholeLogDirs replaces each of a broker's partitions by its log dir, because kafsck status needs all partitions to say
+// wholeLogDirs replaces each of a broker's partitions by its log dir, because kafsck status needs all partitions to say
 // whether the broker may start.
-func WholeLogDirs(s *store.Store, paths []string) (whole []string) {
+func wholeLogDirs(s *store.Store, paths []string) (whole []string) {
 	for _, path := range paths {
 		if p, d := partitionAndLogDir(s, path); p != nil && situation.IsInUse(d) {
 			path = d.Path

@@ -60,6 +60,14 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	return advice.Step{}
 }
 
+// AfterCheck returns the step for the findings, or else for the files that were left out.
+func AfterCheck(s *store.Store, findings []*finding.Finding, c store.Coverage) advice.Step {
+	if step := Next(s, findings); !step.IsZero() {
+		return step
+	}
+	return ForLeftOut(s, c)
+}
+
 // lossesBesideNamedIndexes returns the losses that explain why the indexes which the user has named point past their logs. The
 // check of a single index doesn't report them, but no rebuild brings those records back.
 func lossesBesideNamedIndexes(s *store.Store, all []*finding.Finding) (losses []*finding.Finding) {

@@ -39,8 +39,12 @@ func (p *Printer) spellings() []string {
 // CommandLines returns the commands of a step after a prefix, with paths as the user
 // typed them. On a narrow terminal they take several lines, and can still be pasted.
 func (p *Printer) CommandLines(prefix string, s advice.Step) []string {
+	return p.commandLines(prefix, s.Commands...)
+}
+
+func (p *Printer) commandLines(prefix string, commands ...advice.Command) []string {
 	var words []string
-	for i, c := range s.Commands {
+	for i, c := range commands {
 		if i > 0 {
 			words = append(words, "&&")
 		}
@@ -87,7 +91,7 @@ func (p *Printer) chainedCommands(label string, s advice.Step) (lines []string) 
 			lines[len(lines)-1] += continued
 			prefix = strings.Repeat(" ", text.Width(label)) + "&& "
 		}
-		lines = append(lines, p.CommandLines(prefix, advice.Do("", command))...)
+		lines = append(lines, p.commandLines(prefix, command)...)
 	}
 	return lines
 }
@@ -99,7 +103,7 @@ func (p *Printer) separateCommands(indent string, s advice.Step) (lines []string
 		return p.chainedCommands(indent, s)
 	}
 	for _, command := range s.Commands {
-		lines = append(lines, p.CommandLines(indent, advice.Do("", command))...)
+		lines = append(lines, p.commandLines(indent, command)...)
 	}
 	return lines
 }

@@ -26,7 +26,7 @@ func (p *Printer) ConcludeDump(s *store.Store, ifUndamaged advice.Step) {
 	}
 	p.conclude(s, func() advice.Step {
 		if p.HasFailed() && !p.printedError {
-			return NextAfterCheck(s, p.faults, s.Coverage())
+			return triage.AfterCheck(s, p.faults, s.Coverage())
 		}
 		step := triage.Next(s, p.faults)
 		if step.IsZero() && !p.HasFailed() {

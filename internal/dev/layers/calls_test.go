@@ -85,6 +85,12 @@ func forbiddenCalls(fset *token.FileSet, file *ast.File, table map[string][]stri
 // every system, except those for which skip returns true.
 func callsInLinked(t *testing.T, table map[string][]string, skip func(pkg, file string) bool) (found []string, files int) {
 	t.Helper()
+	return findInLinked(t, func(fset *token.FileSet, file *ast.File) []string { return forbiddenCalls(fset, file, table) }, skip)
+}
+
+// findInLinked is callsInLinked for any search in a source file.
+func findInLinked(t *testing.T, find func(*token.FileSet, *ast.File) []string, skip func(pkg, file string) bool) (found []string, files int) {
+	t.Helper()
 	for name, p := range linkedPackages(t) {
 		entries, err := os.ReadDir(p.Dir)
 		if err != nil {
@@ -104,7 +110,7 @@ func callsInLinked(t *testing.T, table map[string][]string, skip func(pkg, file 
 				continue
 			}
 			files++
-			found = append(found, forbiddenCalls(fset, file, table)...)
+			found = append(found, find(fset, file)...)
 		}
 	}
 	return found, files

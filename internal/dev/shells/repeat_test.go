@@ -112,7 +112,7 @@ func retryAfterFailure(m *machine, failing int) {
 	}
 }
 
-// continueAfterFailure follows ui.IfInstallationFails.
+// continueAfterFailure follows advice.IfInstallationFails.
 func continueAfterFailure(m *machine, failing int) {
 	what := fmt.Sprint("continuing from command ", failing)
 	m.run("the run before "+what, m.script, failure{program: failing})

@@ -157,17 +157,17 @@ func TestKinds(t *testing.T) {
 		"nothing":            {write(t, 0, nil), "[only-a 0-7 past-log-end]"},
 	} {
 		s, ranges := compareDirs(t, sound, c.b)
-		if got := text(ranges); got != c.want {
+		if got := rangesText(ranges); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 		mirrored, back := compareDirs(t, c.b, sound)
 		if s.OnlyA != mirrored.OnlyB || s.Different != mirrored.Different || s.FirstDifference != mirrored.FirstDifference || len(ranges) != len(back) {
-			t.Errorf("%s: the other way round: %s", name, text(back))
+			t.Errorf("%s: the other way round: %s", name, rangesText(back))
 		}
 	}
 }
 
-func text(ranges []Range) string {
+func rangesText(ranges []Range) string {
 	out := ""
 	for i, r := range ranges {
 		if i > 0 {
@@ -198,7 +198,7 @@ func TestWild(t *testing.T) {
 			t.Fatal(err)
 		}
 		if sum, ranges := compareDirs(t, a, a); !sum.Equal || len(ranges) != 1 && s.Layout.Records() > 0 {
-			t.Logf("seed %d: %s", seed, text(ranges))
+			t.Logf("seed %d: %s", seed, rangesText(ranges))
 			if !sum.Equal {
 				t.Errorf("seed %d: %+v", seed, *sum)
 			}
@@ -213,7 +213,7 @@ func TestWild(t *testing.T) {
 		}
 		sum, ranges := compareDirs(t, a, b)
 		if sum.Equal || sum.B.Damaged != 1 || sum.OnlyA != hit.LastOffset-hit.BaseOffset+1 || sum.OnlyB != 0 || sum.Different != 0 {
-			t.Errorf("seed %d: %+v: %s", seed, *sum, text(ranges))
+			t.Errorf("seed %d: %+v: %s", seed, *sum, rangesText(ranges))
 		}
 	}
 }

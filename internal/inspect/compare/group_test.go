@@ -31,7 +31,7 @@ func TestBatchBoundariesNeverMakeRecordsDiffer(t *testing.T) {
 		}
 		summary, ranges := compareDirs(t, inRandomBatches(t, dice, removed), inRandomBatches(t, dice, removed))
 		if summary.FirstDifference >= 0 {
-			t.Errorf("seed %d: %s", seed, text(ranges))
+			t.Errorf("seed %d: %s", seed, rangesText(ranges))
 		}
 	}
 }

@@ -114,6 +114,41 @@ type Summary struct {
 	OnlyDeletedDiffer bool `json:"onlyDeletedDiffer,omitempty"`
 	// Lacks is what replicas without differences or damage lack, which doesn't show as a difference.
 	Lacks []finding.Finding `json:"-"`
+
+	// futureA and futureB mean that the replica is a -future directory, and namesDiffer that the two directories are named
+	// after different partitions.
+	futureA, futureB, namesDiffer bool
+	// differsBeforeEnd means that the replicas differ in more than where they end, and differsAfterStart in more than where
+	// they begin.
+	differsBeforeEnd, differsAfterStart bool
+}
+
+// noteDifference records where a finished range shows the replicas to differ.
+func (s *Summary) noteDifference(r *Range) {
+	if !r.Matches() {
+		s.differsBeforeEnd = s.differsBeforeEnd || r.Reason != PastLogEnd
+		s.differsAfterStart = s.differsAfterStart || r.Reason != BelowLogStart
+	}
+}
+
+// OnlyStartsDiffer reports whether the replicas are undamaged, and only differ in where they begin.
+func (s *Summary) OnlyStartsDiffer() bool {
+	return s.differsBeforeEnd && !s.differsAfterStart && s.A.Damaged+s.B.Damaged == 0
+}
+
+// UnfinishedMove returns the replica, a or b, that is a -future copy and only lacks the newest records. Otherwise
+// it returns "".
+func (s *Summary) UnfinishedMove() string {
+	damaged := s.A.Damaged+s.B.Damaged > 0
+	switch {
+	case s.differsBeforeEnd || damaged || s.Divergence != nil || s.DifferentTopics():
+		return ""
+	case s.futureA && s.OnlyB > 0:
+		return "a"
+	case s.futureB && s.OnlyA > 0:
+		return "b"
+	}
+	return ""
 }
 
 // Outcome returns what the comparison means for the exit code. Any difference counts as damage, even if the cause is just

@@ -136,3 +136,14 @@ func (r *rescue) checkOrRepair(logs []Log) advice.Step {
 	}
 	return step
 }
+
+// StopBroker returns the step that precedes Next, once a rescue keeps up with the broker.
+func (r *Result) StopBroker() advice.Step {
+	stop := "Leave this running, and now stop the broker (process " + text.Int(r.PID) + ") as you usually do."
+	if r.LeavesDamage() {
+		stop += " Make sure that nothing restarts it, because its log dirs still need a repair."
+	} else {
+		stop += " If you can, keep it from restarting until you have done step 2."
+	}
+	return advice.Do(stop)
+}

@@ -98,7 +98,7 @@ func clusterText(p *ui.Printer, r *cluster.Result) {
 		for _, n := range slices.Sorted(maps.Keys(t.Partitions)) {
 			part := t.Partitions[n]
 			partitions = append(partitions, []string{t.Name, text.Int(n), ui.NumberOrNone(part.Leader), text.Int(part.LeaderEpoch),
-				ui.CommaList(part.Replicas), ui.CommaList(part.ISR), ui.CommaList(part.ELR), clusterPartitionNote(part)})
+				text.CommaList(part.Replicas), text.CommaList(part.ISR), text.CommaList(part.ELR), clusterPartitionNote(part)})
 		}
 	}
 	p.Columns("partitions", []string{"topic", "partition", "leader", "leader epoch", "replicas", "isr", "elr", ""}, partitions)
@@ -152,10 +152,10 @@ func clusterPartitionNote(p *cluster.Partition) string {
 		notes = append(notes, "leader recovering")
 	}
 	if len(p.Adding) > 0 {
-		notes = append(notes, "adding "+ui.CommaList(p.Adding))
+		notes = append(notes, "adding "+text.CommaList(p.Adding))
 	}
 	if len(p.Removing) > 0 {
-		notes = append(notes, "removing "+ui.CommaList(p.Removing))
+		notes = append(notes, "removing "+text.CommaList(p.Removing))
 	}
 	return strings.Join(notes, ", ")
 }

@@ -3,7 +3,6 @@ package compareview
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
 	"github.com/kafsck/kafsck/internal/outcome"
@@ -58,7 +57,7 @@ func Misplaced(p *ui.Printer, list compare.Misplacements) {
 	default:
 		p.Wrap("", "", misplacedVerdict(p, list))
 	}
-	p.CloseWith(afterMisplaced(p, list))
+	p.CloseWith(list.Next(p.Paths, p.FromArchive, lacksData(p)))
 }
 
 // lacksData reports whether the search has missed batches that are unreadable, damaged or lost.
@@ -77,18 +76,4 @@ func misplacedVerdict(p *ui.Printer, list []*compare.Shared) string {
 		return "The search is incomplete, because the data above could not be read. The readable data has no sign that a producer sent a batch to the wrong topic."
 	}
 	return "Found no misplaced batches. A batch counts as misplaced if it is identical in two topics, because a producer may then have sent it to the wrong one."
-}
-
-func afterMisplaced(p *ui.Printer, list []*compare.Shared) advice.Step {
-	switch {
-	case len(list) > 0 && p.FromArchive:
-		return advice.Do("to tell which topic is the wrong one, look at the records with kafsck dump")
-	case len(list) > 0:
-		side := &list[0].Sides[0]
-		return advice.Do("to tell which topic they belong to, look at the first shared records in "+side.Partition,
-			advice.Kafsck("dump", "--print-data-log", "--from-offset", text.Int(side.First), "--limit", "10").Paths(side.Path))
-	case lacksData(p):
-		return advice.Do("find out what is wrong with those files", advice.Kafsck("status", "--full").Paths(p.Paths...))
-	}
-	return advice.Step{}
 }

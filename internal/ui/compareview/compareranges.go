@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -14,18 +13,10 @@ import (
 type RangesView struct {
 	*ui.Printer
 	PathA, PathB string
-	// FutureA and FutureB mean that the replica is a -future directory: the copy of a move between log dirs.
-	FutureA, FutureB bool
-	// NamesDiffer means that the two directories are named after different partitions.
-	NamesDiffer bool
 
 	rows        [][]string
 	omittedRows int
 	hasHeading  bool
-	// differsBeforeEnd means that the replicas differ in more than where they end.
-	differsBeforeEnd bool
-	// differsAfterStart means that they differ in more than where they begin.
-	differsAfterStart bool
 }
 
 // compareRows limits the rows of a table, which are kept in memory. Later ranges are left out of the table, but still
@@ -34,12 +25,6 @@ const compareRows = 1000
 
 // Range shows a run of offsets over which the replicas relate in the same way.
 func (r *RangesView) Range(x *compare.Range) error {
-	if !x.Matches() && x.Reason != compare.PastLogEnd {
-		r.differsBeforeEnd = true
-	}
-	if !x.Matches() && x.Reason != compare.BelowLogStart {
-		r.differsAfterStart = true
-	}
 	switch r.Format {
 	case ui.JSON:
 		r.Object(x)
@@ -165,47 +150,7 @@ func (r *RangesView) End(s *compare.Summary) {
 	default:
 		r.summaryText(s)
 	}
-	r.CloseWith(r.nextStep(s))
-}
-
-// unfinishedMove returns the replica, a or b, that is a -future copy and only lacks the newest records. Otherwise
-// it returns "".
-func (r *RangesView) unfinishedMove(s *compare.Summary) string {
-	damaged := s.A.Damaged+s.B.Damaged > 0
-	switch {
-	case r.differsBeforeEnd || damaged || s.Divergence != nil || s.DifferentTopics():
-		return ""
-	case r.FutureA && s.OnlyB > 0:
-		return "a"
-	case r.FutureB && s.OnlyA > 0:
-		return "b"
-	}
-	return ""
-}
-
-func (r *RangesView) nextStep(s *compare.Summary) advice.Step {
-	if s.Equal || s.DifferentTopics() || r.unfinishedMove(s) != "" {
-		return advice.Step{}
-	}
-	step := afterComparison(s.A.Path, s.B.Path)
-	switch sameRecords := s.Different+s.OnlyA+s.OnlyB == 0; {
-	case r.FutureA || r.FutureB: // such a copy takes no part in elections
-		step.Why = "it is normal for a -future copy to end earlier, but any other difference matters, because that copy will replace the original"
-		step.Instruction = "before you start the broker, check whether it is safe"
-	case sameRecords: // they aren't Equal, so at least one is damaged
-		step.Why = ""
-		step.Instruction = "find out where the damage is, and how to repair it"
-	case r.NamesDiffer: // kafsck status wouldn't compare them
-		step = advice.Do("check that both paths are copies of the same partition")
-		step.Why = "the two directories are named after different partitions"
-	case !r.differsAfterStart && s.A.Damaged+s.B.Damaged == 0:
-		step.Why = "the replicas only differ in where they begin. That is normal, because each broker deletes old segments by itself"
-		step.Instruction = "to rule out that a first segment was lost instead, check both replicas"
-	case s.OnlyDeletedDiffer:
-		step.Why = "Kafka doesn't keep deleted records equal, and no consumer can fetch them"
-		step.Instruction = "to rule out other problems, check both replicas"
-	}
-	return step
+	r.CloseWith(s.Next())
 }
 
 func (r *RangesView) summaryText(s *compare.Summary) {
@@ -218,7 +163,10 @@ func (r *RangesView) summaryText(s *compare.Summary) {
 		r.Fit("These are different topics: replica a has topic id %s, and replica b has %s.", s.A.TopicID, s.B.TopicID)
 	}
 	r.Fit("%s", r.verdict(s))
-	if r.unfinishedMove(s) != "" {
+	if s.OnlyStartsDiffer() && !s.OnlyDeletedDiffer {
+		r.Fit("The replicas only differ in where they begin. Each broker deletes old segments by itself, but a lost first segment looks the same.")
+	}
+	if s.UnfinishedMove() != "" {
 		r.ExplainDamageExit("the two directories differ")
 	}
 }
@@ -245,8 +193,8 @@ func compareContent(r *compare.Replica) string {
 // verdict sums up the comparison. Different, OnlyA and OnlyB count the offsets in the ranges of those kinds.
 func (r *RangesView) verdict(s *compare.Summary) string {
 	switch d := s.Divergence; {
-	case r.unfinishedMove(s) != "":
-		return "Replica " + r.unfinishedMove(s) + " is the unfinished copy of a move between log dirs, so this difference is normal. " +
+	case s.UnfinishedMove() != "":
+		return "Replica " + s.UnfinishedMove() + " is the unfinished copy of a move between log dirs, so this difference is normal. " +
 			"Nothing needs a repair. Keep both directories, so that the broker can finish the move."
 	case s.OnlyDeletedDiffer:
 		return "The replicas only differ in deleted records, which are below the log start offset."
@@ -268,12 +216,4 @@ func (r *RangesView) verdict(s *compare.Summary) string {
 		return "Replica a lacks records that replica b has."
 	}
 	return "The replicas don't hold the same records."
-}
-
-// afterComparison returns the next step for replicas that differ. It refers to status, because a
-// comparison doesn't know which replica Kafka may elect.
-func afterComparison(paths ...string) advice.Step {
-	step := advice.Do("before you start any of these brokers, check whether it is safe", advice.Kafsck("status", "--full").Paths(paths...))
-	step.Why = "records can be lost if Kafka elects a leader that lacks them"
-	return step
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -164,19 +163,19 @@ func (r *SetsView) End(t *compare.Totals) {
 	default:
 		r.totalsText(t)
 	}
-	r.CloseWith(r.nextStep(t))
+	r.CloseWith(t.Next(r.Paths, r.OnlyDigests))
 }
 
 func (r *SetsView) totalsText(t *compare.Totals) {
 	r.Fit("%s", r.totals(t))
 	comparedAny := t.Equal+t.Compacted > 0
 	complete := t.Incomplete == 0 && !r.HasFailed()
-	if comparedAny && complete && !needsStatus(t) {
+	if comparedAny && complete && !t.NeedsStatus() {
 		r.Fit("Found no conflicts between the replicas.")
 	}
 	if t.Incomplete > 0 {
 		again := " Compare again after scrub has read all segments."
-		if needsStatus(t) { // that step comes first
+		if t.NeedsStatus() { // that step comes first
 			again = ""
 		}
 		r.Fit("For %s, that result is preliminary, because kafsck scrub hasn't read all segments yet.%s", text.Count(t.Incomplete, "partition"), again)
@@ -184,26 +183,6 @@ func (r *SetsView) totalsText(t *compare.Totals) {
 	if r.HasFailed() {
 		r.Fit("The comparison leaves out what could not be read. Fix the errors above, and compare again.")
 	}
-}
-
-// needsStatus reports whether any replicas contradict each other, or end at different offsets.
-func needsStatus(t *compare.Totals) bool { return t.Alarm() || t.EndApart > 0 }
-
-// nextStep returns the step that runs kafsck status, or the zero Step if that isn't needed. status needs at
-// least one log dir, so after a comparison of digests it has to run where the log dirs are.
-func (r *SetsView) nextStep(t *compare.Totals) advice.Step {
-	if !needsStatus(t) {
-		return advice.Step{}
-	}
-	step := afterComparison(r.Paths...)
-	if !t.Alarm() {
-		step.Why = "a shorter replica normally catches up. But if Kafka elects it as the leader, the others lose their newest records"
-	}
-	if r.OnlyDigests {
-		step.Instruction = "before you start one of these brokers, copy the digests to its machine, and check there whether it is safe"
-		step.Commands[0] = step.Commands[0].With(advice.Placeholder("LOGDIR"))
-	}
-	return step
 }
 
 // totals returns a sentence that counts the partitions by verdict.

@@ -35,7 +35,7 @@ func (v *rebuildView) printSettingsFromFlags() {
 	if v.settings.MaxIndexSizeSource == store.FromFlag {
 		given = append(given, fmt.Sprintf("segment.index.bytes %d", v.settings.MaxIndexSize))
 	}
-	if len(given) > 0 && !v.onlySnapshots() {
+	if len(given) > 0 && !v.totals.OnlySnapshots() {
 		v.Fit("used %s for all partitions", text.List(given, "and"))
 	}
 }
@@ -43,7 +43,7 @@ func (v *rebuildView) printSettingsFromFlags() {
 func (v *rebuildView) printEffectOfFlags() {
 	o := v.options
 	isUsualModel := o.Rule == rebuild.Recover && o.Version == (kafkaversion.Version{})
-	if !isUsualModel && v.totals.Files.All > 0 && !v.onlySnapshots() {
+	if !isUsualModel && v.totals.Files.All > 0 && !v.totals.OnlySnapshots() {
 		v.Fit("the indexes were built as %s writes them", v.model())
 	}
 	if o.Prefix && !v.totals.Logs.CutShort && v.totals.Logs.FirstDamaged == "" {

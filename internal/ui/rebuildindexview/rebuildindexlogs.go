@@ -47,7 +47,7 @@ func (v *rebuildView) holdLastCopies() {
 // listsFaultyLogs reports whether the logs get the entries that sanity-check gives them. In a pipe, each gets a line instead.
 func (v *rebuildView) listsFaultyLogs() bool {
 	hasAny := len(v.held.faultyLogs)+len(v.held.lostPartitions) > 0
-	return hasAny && v.Format == ui.Text && v.SharesTerminal() && !v.Quiet && !v.onlySnapshots()
+	return hasAny && v.Format == ui.Text && v.SharesTerminal() && !v.Quiet && !v.totals.OnlySnapshots()
 }
 
 // coverageBesideList leaves out the indexes of the missing logs that the list names.
@@ -145,7 +145,7 @@ func (v *rebuildView) whyLogsComeFirst() string {
 	switch found := v.faultsOfLogs(); {
 	case v.listsFaultyLogs():
 		return ""
-	case v.onlySnapshots():
+	case v.totals.OnlySnapshots():
 		return "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
 	case !slices.ContainsFunc(found, func(f finding.Finding) bool { return !f.Code.IsLack() }):
 		return "a new index can't bring back missing records"

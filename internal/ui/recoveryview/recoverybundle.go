@@ -6,10 +6,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/inspect/bundle"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -61,12 +59,7 @@ func RecoveryOfBundle(p *ui.Printer, b *bundle.Opened, all bool) error {
 		p.Line("\ntotal: %s with problems at startup, %d without", text.Count(r.affected, "partition"), r.fine)
 		p.Fit("To see damage that startup doesn't notice, run kafsck status on the bundle.")
 		p.Line("")
-		step := advice.Do("before you start the broker, get advice by running this on its machine", advice.Kafsck("status").With(advice.Placeholder("LOGDIR")))
-		step.Why = "kafsck needs the logs themselves to plan a repair"
-		if result == outcome.Fine {
-			step.Why = "the files may have changed since the bundle was made"
-		}
-		p.Next(step)
+		p.Next(bundle.AfterRecovery(result))
 	}
 	return err
 }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair/deletedlogs"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
@@ -124,13 +123,7 @@ func (p Rescue) MayStop(sofar *deletedlogs.Result) {
 	p.Line("")
 	p.Fit("kafsck has saved %s, and keeps adding what the broker writes.", text.Count(len(sofar.Logs), "deleted log"))
 	p.damagedLogs(sofar)
-	stop := "Leave this running, and now stop the broker (process " + text.Int(sofar.PID) + ") as you usually do."
-	if sofar.LeavesDamage() {
-		stop += " Make sure that nothing restarts it, because its log dirs still need a repair."
-	} else {
-		stop += " If you can, keep it from restarting until you have done step 2."
-	}
-	p.Step("1. ", advice.Do(stop))
+	p.Step("1. ", sofar.StopBroker())
 	after := sofar.Next
 	after.Instruction = "When the broker has exited, " + after.Instruction + ":"
 	p.Step("2. ", after)

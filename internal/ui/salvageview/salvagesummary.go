@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/salvage/metadata"
@@ -197,7 +196,7 @@ func (v *View) caveats(s *salvage.Summary) {
 	// Undecided counts the records of all transactions without a marker. Those without an assumed outcome stay open.
 	if open := s.Undecided - s.Assumed; open > 0 {
 		v.Fit("  transactions that are still open hold %s; to list them, run %s", text.Count(open, "record"),
-			text.Quote(advice.Kafsck("transactions").Paths(s.Directory).Line(s.Directory)))
+			text.Quote(s.ListOpenTransactions().Line(s.Directory)))
 	}
 	switch hasDeleted := 0 <= s.FirstOffset && s.FirstOffset < s.LogStartOffset; {
 	case hasDeleted && s.OmitsDeleted:

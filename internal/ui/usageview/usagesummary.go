@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/usage"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -24,14 +23,9 @@ func usageSummaryOfScript(p *ui.Printer, u Usage) {
 	if others := len(safe) - len(rows); others > 0 {
 		table = append(table, "  and "+text.Number(others)+" more")
 	}
-	save := advice.Do("save the script that deletes these files, on a disk that isn't full. Review it, and run it"+whenToRun(u),
-		advice.SaveFreeScript(u.Typed))
-	if u.lossless() < u.Need {
-		save.More = []advice.Step{advice.Do("the comments at the end of the script list the ways to get more space")}
-	}
 	result := safeAmount(u) + " Nothing was deleted yet."
-	if sentence := foreignBeforeCommands(u); sentence != "" {
+	if sentence := u.ForeignBeforeCommands(); sentence != "" {
 		result += " " + text.Quote(sentence)
 	}
-	p.Lines(ui.Sections(p.Paragraph("", result), table, p.NextLines(save))...)
+	p.Lines(ui.Sections(p.Paragraph("", result), table, p.NextLines(u.SaveScript()))...)
 }

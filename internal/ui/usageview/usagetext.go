@@ -171,7 +171,7 @@ func totalSentences(p *ui.Printer, u Usage) []string {
 	for i := range u.Disks {
 		sentences = append(sentences, usageDisk(&u.Disks[i]))
 	}
-	if len(u.Topics) > 0 && missingSettings(u) == "" {
+	if len(u.Topics) > 0 && u.MissingSettings() == "" {
 		sentences = append(sentences, "To see what is safe to delete, add --free with an amount, as in --free 50GB.")
 	}
 	for _, note := range u.timeUnitNotes() { // they explain the dates of the report
