@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -271,6 +272,36 @@ func TestARunningBrokersTxnIndexThatLacksAnEntry(t *testing.T) {
 	live.expect("the records were deleted", log, refuted, beforeCheckpoint(1, logStartAt(3)), lacksFirstEntry)
 	live.expect("only earlier records were deleted", log, missing+oneError, beforeCheckpoint(1, logStartAt(1)), lacksFirstEntry)
 	live.expect("another fault needs no confirmation", "pp|p", "error index-|"+noWait, idles, highWatermark(0), patched("0.index", entryPosition, insideBatch))
+}
+
+func TestARunningBrokerThatIsCreatingItsTxnIndex(t *testing.T) {
+	const missing = "txnindex-entry-missing"
+	for _, c := range []struct {
+		name, drawing string
+		steps         []step
+		isReported    bool
+	}{
+		{"the append may be under way", "pA-", []step{running, highWatermark(2)}, false},
+		{"the high watermark has passed the marker", "pA-", []step{running, highWatermark(3)}, true},
+		{"a later append", "pA-p", []step{running, highWatermark(2)}, true},
+		{"a later segment", "pA-|p", []step{running, highWatermark(2)}, true},
+		{"an earlier marker", "pA-A-", []step{running, highWatermark(2)}, true},
+		{"no broker is running", "pA-", []step{highWatermark(2)}, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, p := openPartition(t, c.drawing, append(c.steps, logStartAt(0), lacking("0.txnindex"))...)
+				x, err := In(s).CheckWholeSegment(t.Context(), p, &p.Segments[0], 1)
+				if err != nil {
+					t.Fatal(err)
+				}
+				isReported := slices.ContainsFunc(x.Findings, func(f finding.Finding) bool { return f.Code == missing })
+				if isReported != c.isReported {
+					t.Errorf("%+v", x.Findings)
+				}
+			})
+		})
+	}
 }
 
 func TestARunningBrokersLogThatWasReplacedByACopy(t *testing.T) {
