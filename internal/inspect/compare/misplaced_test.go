@@ -61,6 +61,9 @@ func TestMisplaced(t *testing.T) {
 	topics["a-1"][7] = topics["a-0"][9] // the same topic
 	want := map[string]int64{"a-0 b-0 100 60": 2, "b-0 c-0 599 0": 1}
 	topics["b-0"][60], topics["b-0"][300] = topics["a-0"][100], topics["a-0"][301]
+	// Kafka Streams does that on purpose. It must not hide that two other topics share one of these batches.
+	write("a-store-changelog-0", topics["a-0"][100:103])
+	write("0-join-repartition-0", topics["a-0"][301:302])
 	write("copied-0", topics["c-0"]) // on purpose
 	topics["c-0"][0] = topics["b-0"][599]
 	for name, batches := range topics {
