@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
@@ -41,6 +42,8 @@ type digestResult struct {
 	first, last int64
 	// exact means that there is only one difference, and that its offsets are exact.
 	exact bool
+	// isOneFault means that the odd copies are wrong at all offsets from first to last, and not just somewhere between them.
+	isOneFault bool
 	// byKeys means that the checksums show no difference, but comparing a compacted topic key by key does.
 	byKeys bool
 	// located are the differences whose offsets are known without reading the logs again.
@@ -226,6 +229,8 @@ func cellNumbers(cells []digest.Cells, present []int) (list []int64) {
 // combineDifferences derives one verdict from all differences of a partition.
 func combineDifferences(list []difference) digestResult {
 	result := digestResult{verdict: Differs, first: math.MaxInt64, last: -1, exact: len(list) == 1 && list[0].exact}
+	isElsewhere := func(d difference) bool { return !d.exact || d.first != list[0].first || d.last != list[0].last }
+	result.isOneFault = !slices.ContainsFunc(list, isElsewhere)
 	allLack := true
 	lossProved := false
 	for _, d := range list {
@@ -246,4 +251,15 @@ func combineDifferences(list []difference) digestResult {
 	slices.Sort(result.odd)
 	result.odd = slices.Compact(result.odd)
 	return result
+}
+
+// missingFrom returns the offsets that a copy is known to lack. It may lack others that the digests can't locate.
+func (result *digestResult) missingFrom(copyIndex int) offsets.Spans {
+	var missing []offsets.Span
+	for _, d := range result.located {
+		if d.lacks && slices.Contains(d.odd, copyIndex) {
+			missing = append(missing, offsets.Span{First: d.first, Last: d.last})
+		}
+	}
+	return offsets.Union(missing...)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -32,6 +33,9 @@ type Partition struct {
 	// or a wider range if only digests are available.
 	FirstOffset Offset `json:"firstOffset"`
 	LastOffset  Offset `json:"lastOffset"`
+	// IsOneFault means that the copies differ at all of those offsets. Otherwise they may agree in between, as they do
+	// between two damaged batches.
+	IsOneFault bool `json:"-"`
 	// FirstDifference is the first offset with a different record; null if the
 	// files aren't available.
 	FirstDifference Offset `json:"firstDifference"`
@@ -64,6 +68,8 @@ type Copy struct {
 	Complete bool `json:"complete"`
 	// FromDigest means that the copy is described by a digest, which may be older than the files.
 	FromDigest bool `json:"-"`
+	// Missing are the offsets of its log that the copy is known to lack. It may lack others too.
+	Missing offsets.Spans `json:"-"`
 }
 
 // Totals is the last object of a comparison of several partitions. The fields Equal to Diverged count the
@@ -229,7 +235,12 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	}
 	p.FirstOffset = Offset(result.first)
 	p.LastOffset = Offset(result.last)
+	p.IsOneFault = result.isOneFault
 	p.Odd = g.paths(result.odd)
+	present, _ := presence(copies)
+	for side, i := range present {
+		p.Sides[side].Missing = result.missingFrom(i).Intersect(offsets.Between(copies[i].LogStart, copies[i].End))
+	}
 	return p, nil
 }
 
@@ -302,6 +313,7 @@ func (result *digestResult) narrowByReading(ctx context.Context, from *store.Sto
 	}
 	first := Offset(-1)
 	last := Offset(-1)
+	agreeInBetween := false
 	o := Options{From: result.first, To: result.last, Tell: func(r *Range) error {
 		elsewhere := int64(r.LastOffset) < result.first || int64(r.FirstOffset) > result.last
 		if r.Matches() || elsewhere {
@@ -309,6 +321,8 @@ func (result *digestResult) narrowByReading(ctx context.Context, from *store.Sto
 		}
 		if first < 0 {
 			first = max(r.FirstOffset, Offset(result.first)) // the range may begin with deleted batches
+		} else if r.FirstOffset > last+1 {
+			agreeInBetween = true
 		}
 		last = r.LastOffset
 		return nil
@@ -329,5 +343,7 @@ func (result *digestResult) narrowByReading(ctx context.Context, from *store.Sto
 			result.last = max(result.last, d.last)
 		}
 	}
+	readShowsAll := len(result.odd) <= 1 && result.first == int64(first) && result.last == int64(last)
+	result.isOneFault = result.isOneFault || readShowsAll && !agreeInBetween
 	return s.FirstDifference, nil
 }

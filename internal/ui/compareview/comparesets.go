@@ -61,13 +61,15 @@ func (r *SetsView) alarm(p *compare.Partition) {
 
 // compareAlarm says how the replicas contradict each other, and which of them are in the minority.
 func compareAlarm(p *compare.Partition) string {
-	where := ""
+	where, records := "", "records"
 	switch { // FirstOffset is negative if a whole replica is missing
 	case p.FirstOffset < 0:
 	case p.Verdict == compare.Diverged || p.FirstOffset == p.LastOffset:
 		where = fmt.Sprintf(" at offset %d", p.FirstOffset)
-	default:
+	case p.IsOneFault:
 		where = fmt.Sprintf(" at offsets %d to %d", p.FirstOffset, p.LastOffset)
+	default:
+		where, records = fmt.Sprintf(" between offsets %d and %d", p.FirstOffset, p.LastOffset), "some records"
 	}
 	const undecided = ", and kafsck can't tell which replica is right"
 	minority := minorityNames(p)
@@ -77,16 +79,18 @@ func compareAlarm(p *compare.Partition) string {
 		return "the leader epochs in " + minority + " diverge from the other replicas" + where
 	case p.Verdict == compare.Diverged:
 		return "the leader epochs of the replicas diverge" + where + undecided
+	case p.Verdict == compare.Differs && len(p.Odd) >= len(p.Sides):
+		return "each replica has a fault of its own" + where
 	case p.Verdict == compare.Differs && hasMinority:
-		return "the records in " + minority + " differ from the other replicas" + where
+		return records + " in " + minority + " differ from the other replicas" + where
 	case p.Verdict == compare.Differs:
-		return "the records of the replicas differ" + where + undecided
+		return records + " of the replicas differ" + where + undecided
 	case !hasMinority:
-		return "records are missing" + where + undecided
+		return records + " are missing" + where + undecided
 	case p.FirstOffset < 0:
 		return "the whole replica is missing from " + minority
 	}
-	return "records are missing from " + minority + where
+	return records + " are missing from " + minority + where
 }
 
 // minorityNames lists the replicas that differ from most others.
@@ -132,8 +136,11 @@ func replicaExtent(p *compare.Partition, s *compare.Copy) string {
 		extent = fmt.Sprintf("a log from offset %d to %d", s.LogStartOffset, s.LogEndOffset-1)
 	}
 	spansGap := int64(p.FirstOffset) >= s.LogStartOffset && int64(p.FirstOffset) < s.LogEndOffset
-	if p.Verdict == compare.Lacks && spansGap && slices.Contains(p.Odd, s.Path) {
+	switch {
+	case p.Verdict == compare.Lacks && p.IsOneFault && spansGap && slices.Contains(p.Odd, s.Path):
 		extent += ", without those records"
+	case len(s.Missing) > 0:
+		extent += ", without " + s.Missing.String()
 	}
 	if p.Verdict == compare.Diverged {
 		extent += ", latest leader epoch " + ui.NumberOrNone(s.LeaderEpoch)
