@@ -17,6 +17,8 @@ type Obstacle struct {
 	Reason     Reason
 	Bytes      int64
 	Partitions int
+	// FillsDisk means that this is more than half of the data of all partitions.
+	FillsDisk bool
 	// Why says why the data is still on the disk, and Step how to free it. If they name a partition, it is
 	// the one with the most such data.
 	Why  string
@@ -31,7 +33,7 @@ func (r Reason) Unintended() bool {
 }
 
 // Obstacles returns one obstacle for each topic and reason: first truncated segments, which startup would remove, then
-// those where retention or compaction is stuck, and active segments last. Obstacles of the same kind are sorted by size.
+// the one that fills the disk and those where retention or compaction is stuck. Obstacles of the same rank are sorted by size.
 func (r *Report) Obstacles() []*Obstacle {
 	type key struct {
 		topic  string
@@ -39,8 +41,10 @@ func (r *Report) Obstacles() []*Obstacle {
 	}
 	var all []*Obstacle
 	found := map[key]*Obstacle{}
+	var total int64
 	for _, p := range r.Partitions {
 		for _, share := range p.Why {
+			total += share.Bytes
 			// Expired (Due) and deleted data are no obstacle, because the broker removes them anyway. The KRaft
 			// metadata log is skipped too.
 			if share.Reason == Due || share.Reason == Deleting || p.name.IsMetadata() {
@@ -61,6 +65,7 @@ func (r *Report) Obstacles() []*Obstacle {
 		}
 	}
 	for _, o := range all {
+		o.FillsDisk = 2*o.Bytes > total
 		o.Why, o.Step = o.largest.remedy(o.Reason, r.tools)
 	}
 	slices.SortStableFunc(all, func(a, b *Obstacle) int {
@@ -73,12 +78,16 @@ func (o *Obstacle) rank() int {
 	switch {
 	case o.Reason == Truncated:
 		return -1
-	case o.Reason.Unintended():
+	case o.Reason.Unintended(), o.FillsDisk:
 		return 0
-	case o.Reason == ActiveSegment:
-		return 2
 	}
 	return 1
+}
+
+// IsRootCause reports whether the disk would fill up again if the user only deleted old segments. That is so if retention
+// or compaction is stuck, or if most of the data is in a topic's active segments, which neither of them touches.
+func (o *Obstacle) IsRootCause() bool {
+	return o.Reason.Unintended() || o.Reason == ActiveSegment && o.FillsDisk
 }
 
 // remedy explains why a part of the partition is still on the disk, and returns the step that would free it.

@@ -21,6 +21,27 @@ func TestAnObstacleNamesItsLargestPartition(t *testing.T) {
 	}
 }
 
+func TestTheSizeDecidesWhereActiveSegmentsAreListed(t *testing.T) {
+	partition := func(topic string, why shares) *Partition {
+		return &Partition{Why: why.sorted(), name: logdir.PartitionDir{Topic: topic}, why: why}
+	}
+	for bytes, want := range map[int64]string{5: "stuck! kept active", 30: "stuck! active kept", 90: "active! stuck! kept"} {
+		r := Report{Partitions: []*Partition{
+			partition("kept", shares{Retention: 20}), partition("stuck", shares{OpenTransaction: 15}), partition("active", shares{ActiveSegment: bytes}),
+		}}
+		var got []string
+		for _, o := range r.Obstacles() {
+			if o.IsRootCause() {
+				o.Topic += "!"
+			}
+			got = append(got, o.Topic)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("with %d bytes in active segments: %q, want %q", bytes, got, want)
+		}
+	}
+}
+
 func TestWhichDataNoSettingAsksFor(t *testing.T) {
 	for reason, want := range map[Reason]bool{Truncated: true, OpenTransaction: true, Forever: false, Compacted: false} {
 		if reason.Unintended() != want {

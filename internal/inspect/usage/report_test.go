@@ -26,10 +26,9 @@ func TestObstaclesBeginWithWhatCannotWait(t *testing.T) {
 	s.topic("ahead", -day)
 	var got []string
 	for _, o := range s.scan().Obstacles() {
-		if o.Reason == ActiveSegment {
-			break
+		if o.Reason != ActiveSegment {
+			got = append(got, fmt.Sprint(o.rank(), " ", o.Topic, " ", o.Reason))
 		}
-		got = append(got, fmt.Sprint(o.rank(), " ", o.Topic, " ", o.Reason))
 	}
 	want := []string{
 		"-1 t truncated", "0 behind cleaner-behind", "0 ahead future-timestamp", "1 nopolicy forever", "1 sized retention",
@@ -43,7 +42,9 @@ func TestObstaclesBeginWithWhatCannotWait(t *testing.T) {
 func TestTheRemedyForAFutureTimestampDeletesOnlyItsSegment(t *testing.T) {
 	s := newScene(t)
 	s.topic("t", -day)
-	if o := s.scan().Obstacles()[0]; !strings.Contains(o.Step.Line(), `"offset":10`) {
+	all := s.scan().Obstacles()
+	isFuture := func(o *Obstacle) bool { return o.Reason == FutureTimestamp }
+	if o := all[slices.IndexFunc(all, isFuture)]; !strings.Contains(o.Step.Line(), `"offset":10`) {
 		t.Errorf("%+v", o)
 	}
 }

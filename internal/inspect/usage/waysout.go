@@ -56,7 +56,7 @@ func (r *Result) WaysOut() WaysOut {
 	shown := min(len(obstacles), truncated+2) // more wouldn't fit one screen
 	switch {
 	case givingUpSuffices:
-		obstacles = slices.DeleteFunc(obstacles, func(o *Obstacle) bool { return !o.Reason.Unintended() })
+		obstacles = slices.DeleteFunc(obstacles, func(o *Obstacle) bool { return !o.IsRootCause() })
 		shown = len(obstacles)
 	case r.All:
 		shown = len(obstacles)
