@@ -33,8 +33,8 @@ type Layout struct {
 	IsOneFault bool
 
 	byFile map[string][]*finding.Finding // all that Blocks lays out
-	// standsFor counts the harmless faults that share the entry of a finding.
-	standsFor map[*finding.Finding]int
+	// sharing has the other faults that share the entry of a finding.
+	sharing map[*finding.Finding]others
 }
 
 // mostInFull is the number of findings up to which a block describes all of them.

@@ -1,6 +1,7 @@
 package diagnostic
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -16,55 +17,112 @@ import (
 // fewestEntries are shown even if there is no room for them.
 const fewestEntries = 3
 
-// Entries returns an entry for each fault. The list must have the most harmful fault first. If the entries need more
-// than mostRows rows, they are shortened and then left out, beginning with the last, and a line counts those that were
-// left out. Harmless faults of one kind share an entry. With mostRows 0, there is no limit, and each fault has its own.
-func (l Layout) Entries(list []faults.Fault, mostRows int) []string {
+// Entries returns an entry for each fault. The list must have the most harmful fault first. Harmless faults of one kind
+// share an entry. If the entries need more than mostRows rows, they are shortened, beginning with the last. Then the faults
+// with one code share an entry, beginning with the most frequent code. Only then are entries left out, and a line counts
+// them. With mostRows 0, there is no limit, and each fault has its own entry.
+func (l Layout) Entries(all []faults.Fault, mostRows int) []string {
 	if mostRows == 0 {
-		return l.entryLines(list, len(list))
+		return l.entryLines(all, len(all))
 	}
-	list, l.standsFor = mergeHarmless(list)
-	plain := l
-	plain.Palette = paint.Palette{} // colour codes take no room
-	for withEffect := len(list); withEffect >= 0 && len(list) <= mostRows; withEffect-- {
-		if text.Rows(plain.entryLines(list, withEffect), l.Width) <= mostRows {
-			return l.entryLines(list, withEffect)
+	var list []faults.Fault
+	repeated := repeatedCodes(all)
+	for merged := range len(repeated) + 1 {
+		list, l.sharing = shareEntries(all, repeated[:merged])
+		for withEffect := len(list); withEffect >= 0 && len(list) <= mostRows; withEffect-- {
+			if text.Rows(l.plain().entryLines(list, withEffect), l.Width) <= mostRows {
+				return l.entryLines(list, withEffect)
+			}
 		}
 	}
 	for shown := min(len(list), max(mostRows, fewestEntries)); ; shown-- {
 		leftOut := l.leftOut(list[shown:])
-		if text.Rows(append(plain.entryLines(list[:shown], 0), leftOut...), l.Width) <= mostRows || shown <= fewestEntries {
+		if text.Rows(append(l.plain().entryLines(list[:shown], 0), leftOut...), l.Width) <= mostRows || shown <= fewestEntries {
 			return append(l.entryLines(list[:shown], 0), leftOut...)
 		}
 	}
 }
 
-// mergeHarmless keeps only the first of the harmless faults of each kind, and says how many it stands for.
-func mergeHarmless(list []faults.Fault) (merged []faults.Fault, standsFor map[*finding.Finding]int) {
-	const fewestMerged = 3
-	type kind struct {
-		code     finding.Code
-		severity finding.Severity
-		effect   string
-	}
-	kindOf := func(f faults.Fault) kind { return kind{f.Lead().Code, f.Severity(), f.BriefEffect()} }
-	alike := map[kind][]faults.Fault{}
-	for _, fault := range list {
-		if fault.IsHarmless() {
-			alike[kindOf(fault)] = append(alike[kindOf(fault)], fault)
+// plain returns the layout for counting rows, in which colour codes take no room.
+func (l Layout) plain() Layout {
+	l.Palette = paint.Palette{}
+	return l
+}
+
+// entryKind is what the faults that share an entry have in common.
+type entryKind struct {
+	code     finding.Code
+	severity finding.Severity
+	effect   string // only of harmless faults
+}
+
+func codeOf(f faults.Fault) entryKind { return entryKind{code: f.Lead().Code, severity: f.Severity()} }
+
+// repeatedCodes returns the codes of enough faults that sharing an entry saves rows, the most frequent one first.
+func repeatedCodes(list []faults.Fault) (codes []entryKind) {
+	counts := map[entryKind]int{}
+	for _, fault := range slices.Backward(list) { // of two equally frequent codes, the more harmless one comes first
+		code := codeOf(fault)
+		if counts[code]++; counts[code] == 2 {
+			codes = append(codes, code)
 		}
 	}
-	standsFor = map[*finding.Finding]int{}
-	for _, fault := range list {
-		switch others := alike[kindOf(fault)]; {
-		case !fault.IsHarmless() || len(others) < fewestMerged:
-			merged = append(merged, fault)
-		case others[0].Lead() == fault.Lead():
-			merged = append(merged, fault)
-			standsFor[fault.Lead()] = len(others)
+	slices.SortStableFunc(codes, func(a, b entryKind) int { return cmp.Compare(counts[b], counts[a]) })
+	return codes
+}
+
+// others are the faults that share the entry of another one.
+type others struct {
+	faults   int
+	sentence string // the last one of that entry
+}
+
+// shareEntries keeps only the first of the faults with one of some codes, and of the harmless faults of each kind. It
+// returns the others by the finding whose entry they share.
+func shareEntries(list []faults.Fault, codes []entryKind) (kept []faults.Fault, sharing map[*finding.Finding]others) {
+	const fewestHarmless = 3
+	kinds := make([]entryKind, len(list))
+	alike := map[entryKind][]faults.Fault{}
+	for i, fault := range list {
+		kind := codeOf(fault)
+		if !slices.Contains(codes, kind) {
+			if !fault.IsHarmless() {
+				continue
+			}
+			kind.effect = fault.BriefEffect()
+		}
+		kinds[i] = kind
+		alike[kind] = append(alike[kind], fault)
+	}
+	sharing = map[*finding.Finding]others{}
+	for i, fault := range list {
+		switch group := alike[kinds[i]]; {
+		case len(group) < fewestHarmless && !slices.Contains(codes, kinds[i]):
+			kept = append(kept, fault)
+		case group[0].Lead() == fault.Lead():
+			kept = append(kept, fault)
+			sharing[fault.Lead()] = others{len(group) - 1, aboutOthers(fault, group[1:])}
 		}
 	}
-	return merged, standsFor
+	return kept, sharing
+}
+
+// aboutOthers counts the faults that share the entry of the first. Unless they are harmless, their offsets and effects
+// may differ, so it says where they are.
+func aboutOthers(first faults.Fault, rest []faults.Fault) string {
+	differs := func(f faults.Fault) bool { return !f.IsHarmless() || f.BriefEffect() != first.BriefEffect() }
+	if first.IsHarmless() && !slices.ContainsFunc(rest, differs) {
+		return "the same in " + text.Count(len(rest), "more file")
+	}
+	var places []string
+	isListed := map[string]bool{}
+	for _, fault := range rest {
+		if place := placeOf(fault.Lead()); !isListed[place] {
+			isListed[place] = true
+			places = append(places, place)
+		}
+	}
+	return "and " + text.Number(len(rest)) + " more with this code, in " + text.FirstFew(places)
 }
 
 // leftOut counts the faults without an entry, and names their partitions as far as its line has room.
@@ -84,8 +142,8 @@ func (l Layout) leftOut(list []faults.Fault) []string {
 		if counts[word] == 0 {
 			words = append(words, word)
 		}
-		counts[word] += max(1, l.standsFor[fault.Lead()])
-		arePlacesKnown = arePlacesKnown && l.standsFor[fault.Lead()] == 0
+		counts[word] += 1 + l.sharing[fault.Lead()].faults
+		arePlacesKnown = arePlacesKnown && l.sharing[fault.Lead()].faults == 0
 		if place := placeOf(fault.Lead()); len(places) <= mostPlaces && !slices.Contains(places, place) {
 			places = append(places, place)
 		}

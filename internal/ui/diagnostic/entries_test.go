@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -69,9 +70,28 @@ func TestHarmlessFaultsOfOneKindShareAnEntry(t *testing.T) {
 	}
 }
 
+func TestFaultsWithOneCodeShareAnEntryBeforeAnotherIsLeftOut(t *testing.T) {
+	index := finding.At(finding.IndexEntriesMissing, "c-0/0.index")
+	findings := []*finding.Finding{&index}
+	for i := range 30 {
+		findings = append(findings, badBatch(fmt.Sprintf("p-%d/0.log", i), 0, 5))
+	}
+	for _, file := range []string{"a-0/0.log", "b-0/0.log"} {
+		torn := badBatch(file, 0, 1)
+		torn.Code = finding.LogTornTail
+		findings = append(findings, torn)
+	}
+	screen := strings.Join(Layout{Width: 80}.Entries(faults.Group(findings), 12), "\n")
+	for _, want := range []string{"p-0/0.log", "and 29 more with this code, in p-1, p-2, p-3 and 26 more", "a-0/0.log", "b-0/0.log", "c-0/0.index"} {
+		if !strings.Contains(screen, want) {
+			t.Errorf("the screen lacks %q:\n%s", want, screen)
+		}
+	}
+}
+
 func TestEveryFaultHasAnEntryOrIsCounted(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 35))
-	countedAsMore := regexp.MustCompile(`(\d+) more`)
+	countedAsMore := regexp.MustCompile(`(\d+) more (?:with|file|error|warning|note|unchecked)`)
 	for range 60 {
 		var findings []*finding.Finding
 		for i := range 2 + random.IntN(1+random.IntN(99)) {
@@ -88,9 +108,15 @@ func TestEveryFaultHasAnEntryOrIsCounted(t *testing.T) {
 		lines := layout.Entries(list, mostRows)
 		screen := strings.Join(lines, "\n")
 		shown := strings.Count(screen, "0.log")
-		for _, fault := range list[:shown] {
+		var firstOfEachCode []faults.Fault
+		for _, fault := range list {
+			if !slices.ContainsFunc(firstOfEachCode, func(f faults.Fault) bool { return codeOf(f) == codeOf(fault) }) {
+				firstOfEachCode = append(firstOfEachCode, fault)
+			}
+		}
+		for _, fault := range firstOfEachCode[:min(shown, len(firstOfEachCode))] {
 			if partition := filepath.Base(filepath.Dir(fault.Lead().File)); !strings.Contains(screen, partition+string(filepath.Separator)) {
-				t.Fatalf("%s is left out for a more harmless fault:\n%s", partition, screen)
+				t.Fatalf("%s is left out for a repeated or a more harmless fault:\n%s", partition, screen)
 			}
 		}
 		counted := 0
