@@ -5,7 +5,7 @@
 //
 //	go test -tags recipes -timeout 0 ./internal/dev/recipes
 //
-// That needs Python 3 with venv, Java, Maven and systemd-analyze. Other tools are installed
-// into a temporary virtual environment, or into the one that $KAFSCK_RECIPES names,
+// That needs Python 3 with venv, Java, Maven, Ruby, systemd-analyze and systemd-nspawn. Other tools are
+// installed into a temporary virtual environment, or into the one that $KAFSCK_RECIPES names,
 // which is kept.
 package recipes

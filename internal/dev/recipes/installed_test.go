@@ -95,7 +95,9 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	if fields := output(t, source, "sh", "-ec", "dpkg-deb --field dist/kafsck_*.deb"); strings.Contains(fields, "Architecture-Variant") {
 		t.Errorf("apt may reinstall this package endlessly:\n%s", fields)
 	}
-	output(t, source, "sh", "-ec", `dpkg-deb --extract dist/kafsck_*.deb "$0"`, root)
+	deb := filepath.Join(t.TempDir(), "kafsck.deb")
+	output(t, source, "sh", "-ec", `mv dist/kafsck_*.deb "$0"`, deb)
+	output(t, source, "dpkg-deb", "--extract", deb, root)
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
 	}
@@ -108,4 +110,5 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	requireNoDesignNotes(t, filepath.Join(root, "usr/share/doc/kafsck"))
 	output(t, root, "diff", "-r", filepath.Join(fixture.Root(), "example"), "usr/share/doc/kafsck/testdata/example")
 	requireMainJob(t, filepath.Join(root, "usr", "bin"))
+	t.Run("under systemd", func(t *testing.T) { tryUnit(t, deb) })
 }
