@@ -56,7 +56,9 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 		options.Create = append(options.Create, oracle.Topic{Name: name, Partitions: 1, Config: config})
 	}
 	options.Create = append(options.Create, oracle.Topic{Name: "appended", Partitions: 1, Config: map[string]string{"message.timestamp.type": "LogAppendTime"}})
+	options.Create = append(options.Create, oracle.Topic{Name: "transactions", Partitions: 1})
 	broker := oracle.Open(t).BrokerUp(root, options)
+	produceTransactions(t, broker.Address)
 	produceMixed(t, broker.Address)
 	// The largest timestamp of the first segment is deleted, and so is that of the partition.
 	client := kcatClient(t, broker.Address)
@@ -75,9 +77,11 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	uncommitted := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-X", "isolation.level=read_uncommitted")
 	lastFive := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-o", "-5")
 	envelopes := map[string][]byte{}
-	for _, topic := range []string{"mixed", "trimmed", "appended"} {
+	for _, topic := range []string{"mixed", "trimmed", "appended", "transactions"} {
 		envelopes[topic] = kcat(t, broker.Address, "-t", topic, "-J")
 	}
+	uncommittedEnvelopes := kcat(t, broker.Address, "-t", "transactions", "-J", "-X", "isolation.level=read_uncommitted")
+	laterEnvelopes := kcat(t, broker.Address, "-t", "transactions", "-J", "-o", "40")
 	answers := map[timeQuestion]int64{}
 	for _, topic := range topics {
 		for _, timestamp := range []int64{-1, -2, -3, -4, kcatEpoch + 500} {
@@ -100,12 +104,23 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	}
 	same(uncommitted, "-f", whole, filepath.Join(root, "mixed-0"))
 	same(lastFive, "--tail", "5", "-f", whole, filepath.Join(root, "mixed-0"))
-	for topic, want := range envelopes {
-		got, stderr, code := run(t, "dump", "--committed", "-J", filepath.Join(root, topic+"-0"))
+	sameEnvelopes := func(want []byte, topic string, flags ...string) {
+		t.Helper()
+		got, stderr, code := run(t, slices.Concat([]string{"dump", "-J", filepath.Join(root, topic+"-0")}, flags)...)
 		if code != exitOK {
-			t.Errorf("-J of %s: exit %d, %s", topic, code, stderr)
+			t.Errorf("-J %q of %s: exit %d, %s", flags, topic, code, stderr)
 		}
 		expectSameEnvelopes(t, got, want)
+	}
+	for topic, want := range envelopes {
+		sameEnvelopes(want, topic, "--committed")
+	}
+	sameEnvelopes(envelopes["mixed"], "mixed")
+	sameEnvelopes(envelopes["transactions"], "transactions")
+	sameEnvelopes(laterEnvelopes, "transactions", "--from-offset", "40")
+	sameEnvelopes(uncommittedEnvelopes, "transactions", "--committed=false")
+	if len(uncommittedEnvelopes) <= len(envelopes["transactions"]) {
+		t.Error("kcat has left out no aborted record")
 	}
 	for q, want := range answers {
 		if got := lookedUp(t, root, q); got != want {
@@ -245,6 +260,42 @@ func produceMixed(t *testing.T, address string) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// produceTransactions writes the overlapping transactions of three producers, of which some abort, and plain records between them.
+func produceTransactions(t *testing.T, address string) {
+	const topic, rounds = "transactions", 4
+	plain := kcatClient(t, address)
+	var producers []*kgo.Client
+	for i := range 3 {
+		producers = append(producers, kcatClient(t, address, kgo.TransactionalID(fmt.Sprint("producer-", i))))
+	}
+	written := int64(0)
+	produce := func(client *kgo.Client) {
+		produceAt(t, client, &kgo.Record{Topic: topic, Value: fmt.Append(nil, "record ", written)}, written)
+		written++
+	}
+	for round := range rounds {
+		for _, client := range producers {
+			if err := client.BeginTransaction(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for range 3 {
+			for _, client := range producers {
+				produce(client)
+			}
+		}
+		for i, client := range producers {
+			produce(plain)
+			commits := (round+i)%3 != 0
+			if err := client.EndTransaction(t.Context(), kgo.TransactionEndTry(commits)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	end := written + rounds*int64(len(producers))
+	oracle.Wait(t, "the markers", func() bool { return listOffsets(t, plain, timeQuestion{topic, -1}) == end })
 }
 
 func deleteRecords(t *testing.T, client *kgo.Client, topic string, before int64) {

@@ -26,6 +26,7 @@ func optionsOf(t *testing.T, settings string) *Options {
 		"data": &o.PrintData, "deep": &o.Deep, "terminal": &o.Terminal, "no-metadata": &o.SkipRecordMetadata,
 		"verify-index": &o.VerifyIndexOnly, "index-sanity": &o.IndexSanityCheck, "only-damaged": &o.OnlyDamaged,
 		"auto": &o.DecodeAuto, "use-schemas": &o.UseSchemas, "undecodable": &o.OnlyUndecodable, "committed": &o.Committed,
+		"uncommitted": &o.Uncommitted, "skip-damaged": &o.SkipDamaged,
 	}
 	numbers := map[string]*int64{
 		"from": &o.FromOffset, "to": &o.ToOffset, "since": &o.FromTime, "until": &o.ToTime,

@@ -146,6 +146,9 @@ func (s *tailSearch) selected(w window) iter.Seq2[place, error] {
 			if b == nil || b.IsControl() || !b.HasContent() || !filter.selectsBatch(b) || s.isTornBeforeZeros(w.entry, damage) {
 				continue
 			}
+			if isUncommitted(filter.statusOf(b)) {
+				continue
+			}
 			for filter.decoder.Reset(b); filter.decoder.Next(); {
 				r := filter.decoder.Record()
 				if s.leavesOutUnchecked() && filter.isUnchecked(r) {

@@ -32,10 +32,13 @@ var everything = offsets.Span{First: math.MinInt64, Last: math.MaxInt64}
 
 // requested returns the offsets that the user wants.
 func (o *Options) requested() offsets.Span {
-	if o.Range == nil {
-		return everything
+	switch {
+	case o.Range != nil:
+		return *o.Range
+	case o.from > 0:
+		return offsets.Span{First: o.from, Last: everything.Last}
 	}
-	return *o.Range
+	return everything
 }
 
 // rangeStart passes over the batches before a range, which a reader returns because an index only leads near an offset.

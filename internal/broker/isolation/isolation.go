@@ -213,34 +213,49 @@ func (o *Outcomes) Stable() (last int64) {
 	return last
 }
 
+// Status says what has become of the records of a data batch.
+type Status uint8
+
+// The values of Status.
+const (
+	StatusCommitted Status = iota // also for records outside transactions
+	StatusAborted
+	StatusOpen
+	StatusUnknown // the marker may be lost
+)
+
+// Status returns the status of a data batch, as far as batches have been added.
+func (o *Outcomes) Status(b *recordbatch.Batch) Status {
+	if b.IsLegacy() || !b.IsTransactional() {
+		return StatusCommitted
+	}
+	offset := b.BaseOffset()
+	if t, open := o.open[b.ProducerID]; open && t.First <= offset {
+		return StatusOpen
+	}
+	all := o.notCommitted[b.ProducerID]
+	i := sort.Search(len(all), func(i int) bool { return all[i].last >= offset })
+	switch {
+	case i == len(all) || all[i].first > offset:
+		return StatusCommitted
+	case all[i].aborted:
+		return StatusAborted
+	}
+	return StatusUnknown
+}
+
 // Aborted reports whether the records of a batch were aborted. It returns nil for a
 // marker, and if the transaction is open or its marker may be lost.
 func (o *Outcomes) Aborted(b *recordbatch.Batch) *bool {
-	if aborted, known := o.outcome(b); known {
-		return &aborted
+	status := o.Status(b)
+	if b.IsControl() || status == StatusOpen || status == StatusUnknown {
+		return nil
 	}
-	return nil
+	return new(status == StatusAborted)
 }
 
 // Hides reports whether a read_committed consumer skips a batch, because it is a marker or has aborted records.
 // Call it only for batches up to Stable. Records whose marker may be lost are not hidden.
 func (o *Outcomes) Hides(b *recordbatch.Batch) bool {
-	aborted, _ := o.outcome(b)
-	return aborted || b.IsControl()
-}
-
-func (o *Outcomes) outcome(b *recordbatch.Batch) (aborted, known bool) {
-	if b.IsLegacy() || b.IsControl() || !b.IsTransactional() {
-		return false, !b.IsControl()
-	}
-	all := o.notCommitted[b.ProducerID]
-	offset := b.BaseOffset()
-	if t, open := o.open[b.ProducerID]; open && t.First <= offset {
-		return false, false // its transaction is still open
-	}
-	i := sort.Search(len(all), func(i int) bool { return all[i].last >= offset })
-	if i == len(all) || all[i].first > offset {
-		return false, true // its transaction was committed
-	}
-	return all[i].aborted, all[i].aborted // a span that wasn't aborted has an unknown outcome
+	return b.IsControl() || o.Status(b) == StatusAborted
 }

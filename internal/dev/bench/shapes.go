@@ -39,6 +39,10 @@ var shapes = map[string]shape{
 	"commits": func(root string, n int) error {
 		return broker{topic: offsetsTopic, segments: rolled(n/10, n, commits), withIdle: true}.write(root)
 	},
+	"batched-transactions": func(root string, n int) error {
+		const batchBytes = 12_000 // on average, with the markers
+		return broker{segments: rolled(n/batchBytes, n/batchBytes, batchedTransactions())}.write(root)
+	},
 	"groups":           consumed(4, 0),
 	"groups-past-end":  consumed(4, 7),
 	"commits-past-end": consumed(1000, 7),
@@ -160,6 +164,24 @@ func transaction(offset int64) batchtest.Batch {
 		return batchtest.Marker(offset, firstTime+offset, 1000, 0, offset%20 != 1, 0)
 	}
 	return event(offset).WithProducer(1000, 0, int32(offset/2)).WithAttributes(batchtest.AttrTransactional)
+}
+
+// batchedTransactions returns a function for the batches of three producers that take turns. Each writes two batches of
+// events, and then a marker. One transaction in ten aborts.
+func batchedTransactions() func(offset int64) batchtest.Batch {
+	const producers, turnsPerTransaction = 3, 3
+	var count int64
+	var sequences [producers]int32
+	return func(offset int64) batchtest.Batch {
+		producer, turn := count%producers, count/producers
+		count++
+		if turn%turnsPerTransaction == turnsPerTransaction-1 {
+			return batchtest.Marker(offset, firstTime+offset, 1000+producer, 0, count%10 != 0, 0)
+		}
+		b := eventBatch(offset).WithProducer(1000+producer, 0, sequences[producer]).WithAttributes(batchtest.AttrTransactional)
+		sequences[producer] += int32(len(b.Records))
+		return b
+	}
 }
 
 // openTransaction gives transactions of one record, each from another producer, and no marker.

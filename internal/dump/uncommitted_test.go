@@ -1,0 +1,182 @@
+package dump
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/notation"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// exported returns the payloads of dump -J. One with "aborted":null ends with "?".
+func exported(t *testing.T, settings string, paths ...string) (payloads []string, counts Transactions) {
+	t.Helper()
+	r := dumpOf(t, optionsOf(t, "kcat "+settings), nil, paths...)
+	for line := range strings.Lines(r.String()) {
+		var e struct {
+			Payload string
+			Aborted json.RawMessage
+		}
+		must(t, json.Unmarshal([]byte(line), &e))
+		if e.Aborted != nil {
+			e.Payload += "?"
+		}
+		payloads = append(payloads, e.Payload)
+	}
+	return payloads, TransactionsIn(r.summaries)
+}
+
+func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
+	const epochs = "leader-epoch-checkpoint"
+	remove := func(names ...string) func(string) {
+		return func(dir string) {
+			for _, name := range names {
+				must(t, os.Remove(filepath.Join(dir, name)))
+			}
+		}
+	}
+	rename := func(dir string) { must(t, os.Rename(fileIn(dir, "0.log"), filepath.Join(dir, "copy.log"))) }
+	damageEnd := func(dir string) {
+		log, err := os.ReadFile(fileIn(dir, "0.log"))
+		must(t, err)
+		log[len(log)-2] ^= 1
+		must(t, os.WriteFile(fileIn(dir, "0.log"), log, 0o600))
+	}
+	purge := func(dir string) { must(t, os.WriteFile(fileIn(dir, logStarts), []byte("0\n1\nt 0 4\n"), 0o600)) }
+	lastSnapshot := batchtest.FileName(4, ".snapshot")
+	for _, c := range []struct {
+		name, drawing  string
+		change         func(dir string)
+		path, settings string
+		want           string
+		counts         Transactions
+	}{
+		{"two producers", "AB'|-+'c", nil, ".", "", "1 4", Transactions{Aborted: 1}},
+		{"a hanging transaction", "AB'+'c", nil, ".", "", "1 3", Transactions{Open: 1}},
+		{"the marker is in the next file", "AB'|-+'c", nil, "0.log", "", "1", Transactions{Aborted: 1}},
+		{"only selected records count", "AB-c", nil, ".", "grep=1|3", "3", Transactions{Aborted: 1}},
+		{"a limit", "A-bcD-", nil, ".", "limit=1", "2", Transactions{Aborted: 1}},
+		{"the tail", "aB-cD-", nil, ".", "tail=1", "3", Transactions{Aborted: 1}},
+		{"everything", "A-bC", nil, ".", "uncommitted", "0 2 3", Transactions{}},
+		{"as a consumer", "aBc", nil, ".", "committed", "0", Transactions{}},
+		{"copied logs", "A-bC", remove(epochs), ".", "", "2 3?", Transactions{Aborted: 1, Unknown: 1}},
+		{"a renamed log", "A-B+C|+", rename, "copy.log", "", "2 4?", Transactions{Aborted: 1, Unknown: 1}},
+		{"the last segment is gone", "aB|c+", remove(batchtest.FileName(2, ".log")), ".", "", "0 1?", Transactions{Unknown: 1}},
+		{"the last marker is damaged", "abC+", func(dir string) { damageEnd(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2?", Transactions{Unknown: 1}},
+		{"a damaged batch", "abcD", damageEnd, ".", "to=2", "0 1 2", Transactions{}},
+		{"deleted records", "A-B+", purge, ".", "", "2", Transactions{Aborted: 1}},
+	} {
+		segments := notation.Parse(c.drawing).Encode(func(b notation.Batch) batchtest.Batch {
+			return b.Build(1000, batchtest.KV("k", fmt.Sprint(b.Offset)))
+		})
+		dir, err := (&batchtest.Partition{Topic: "t", Segments: segments}).Write(t.TempDir())
+		must(t, err)
+		if c.change != nil {
+			c.change(dir)
+		}
+		if got, counts := exported(t, c.settings, fileIn(dir, c.path)); strings.Join(got, " ") != c.want || counts != c.counts {
+			t.Errorf("%s: got %v with %+v, want %s with %+v", c.name, got, counts, c.want, c.counts)
+		}
+	}
+}
+
+func TestAnExportOfDamageHasAbortedRecords(t *testing.T) {
+	aborted := inTransaction(batchAt(0))
+	abort := batchtest.Marker(1, 0, 1, 0, false, 0)
+	logCases{
+		{"an export", logOf(withWrongChecksum(aborted), abort), "kcat", counts{`"aborted":null,"checked":false`: 1}},
+		{"only damage", logOf(withWrongChecksum(aborted), abort), "kcat only-damaged", counts{`"offset":0`: 1, "aborted": 0}},
+	}.run(t)
+}
+
+// Without damage, every selection has exactly its committed records. With any damage, an export still has each committed
+// record that is readable, and no other record without a mark.
+func TestAnExportOfAnyHistory(t *testing.T) {
+	for seed := range fixture.Seeds(t, 150) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 33))
+			h, dir := newHistory(random), filepath.Join(chaos.TempDir(t), "t-0")
+			h.IndexInterval = 1
+			files, damage := h.Build(), ""
+			if random.IntN(2) == 0 {
+				damage = h.damage(random, files, random.IntN(len(h.Segments)))
+			}
+			lacks := []string{"nothing", ".txnindex", ".index"}[random.IntN(3)]
+			maps.DeleteFunc(files, func(name string, _ []byte) bool { return filepath.Ext(name) == lacks })
+			must(t, os.Mkdir(dir, 0o700))
+			for name, data := range files {
+				must(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
+			}
+			t.Log(damage, "without", lacks)
+
+			logs, _ := filepath.Glob(filepath.Join(dir, "*.log"))
+			slices.Reverse(logs)
+			from := random.Int64N(h.NextOffset())
+			span := fmt.Sprintf("from=%d to=%d", from, from+random.Int64N(10))
+			check := func(settings string, paths ...string) (committed []string) {
+				all, _ := exported(t, settings+" uncommitted skip-damaged", paths...)
+				got, counts := exported(t, settings+" skip-damaged", paths...)
+				committed = slices.DeleteFunc(slices.Clone(all), func(value string) bool { return !h.committed[value] })
+				isCertain := func(value string) bool { _, err := strconv.Atoi(value); return err == nil }
+				isInvented := func(value string) bool { return isCertain(value) && !h.committed[value] }
+				isMissing := func(value string) bool { return !slices.Contains(got, value) && !slices.Contains(got, value+"?") }
+				if slices.ContainsFunc(got, isInvented) || slices.ContainsFunc(committed, isMissing) || damage == "" && !slices.Equal(got, committed) {
+					t.Errorf("%q of %d paths: got %v, want %v", settings, len(paths), got, committed)
+				}
+				if omitted := len(all) - len(got); counts.Omitted() != int64(omitted) {
+					t.Errorf("%q: %+v for %d omitted records", settings, counts, omitted)
+				}
+				return committed
+			}
+			committed := check("", dir)
+			check("", logs...)
+			check(span, dir)
+			n := 1 + random.IntN(12)
+			if got, _ := exported(t, fmt.Sprint("tail=", n), dir); damage == "" && !slices.Equal(got, committed[max(0, len(committed)-n):]) {
+				t.Errorf("the last %d of %v are %v", n, committed, got)
+			}
+		})
+	}
+}
+
+func TestAnExportOnlyReadsAheadToTheMarkers(t *testing.T) {
+	const segments, each = 10, 400
+	write := func(isTransactional bool) (dir string, size int64) {
+		p := &batchtest.Partition{Topic: "t"}
+		for offset := range int64(segments * each) {
+			if offset%each == 0 {
+				p.Segments = append(p.Segments, batchtest.NewSegment(offset))
+			}
+			b := batchtest.NewBatch(offset, 1000, batchtest.KV("k", strings.Repeat("v", 1000)))
+			if isTransactional && offset%4 == 3 {
+				b = batchtest.Marker(offset, 1000, 1, 0, offset%8 == 3, 0)
+			} else if isTransactional {
+				b = b.WithProducer(1, 0, int32(offset-offset/4)).WithAttributes(batchtest.AttrTransactional)
+			}
+			p.Segments[len(p.Segments)-1].Add(b)
+		}
+		dir, err := p.Write(t.TempDir())
+		must(t, err)
+		return dir, int64(segments * len(p.Segments[0].Data))
+	}
+	dir, size := write(true)
+	for _, settings := range []string{"tail=10", "from=2000 to=2010", "to=10"} {
+		if read := dumpIn(t, dir, ".", "kcat "+settings).read; read > size/3 {
+			t.Errorf("%s reads %d of %d bytes", settings, read, size)
+		}
+	}
+	dir, _ = write(false)
+	if read, without := dumpIn(t, dir, ".", "kcat").read, dumpIn(t, dir, ".", "kcat uncommitted").read; read != without {
+		t.Errorf("an export without transactions reads %d bytes instead of %d", read, without)
+	}
+}
