@@ -106,7 +106,7 @@ func TestASearchOfRawBytesNoticesFrames(t *testing.T) {
 	}{
 		{"k", framed, "value=absent", true},
 		{"k", framed, "grep=absent kcat", true},
-		{"k", framed, "value=absent use-schemas", true}, // there are none
+		{"k", framed, "value=absent use-schemas", false}, // it lacks the schemas instead
 		{"k", framed, "key=absent", false},
 		{"k", framed, "header=absent", false},
 		{framed, "v", "key=absent", true},

@@ -20,6 +20,22 @@ const (
 // LooksFramed guesses without any schemas whether data is in the wire format of a registry.
 func LooksFramed(data []byte) bool { return beginsLikeID(data) && len(data) != longSize }
 
+// The record headers that may have the frame instead of the data.
+const (
+	keyFrameHeader   = "__key_schema_id"
+	valueFrameHeader = "__value_schema_id"
+)
+
+// SidesLookFramed is LooksFramed for the key and the value of a record, whose frames may also be in its headers.
+func SidesLookFramed(r *recordbatch.Record) (key, value bool) {
+	key, value = LooksFramed(r.Key), LooksFramed(r.Value)
+	for h := range r.Headers() {
+		key = key || string(h.Key) == keyFrameHeader
+		value = value || string(h.Key) == valueFrameHeader
+	}
+	return key, value
+}
+
 // Decoder decodes the records of one topic. It is for one goroutine.
 type Decoder struct {
 	key, value  sideDecoder
@@ -68,9 +84,9 @@ func (d *Decoder) DecodeKey(r *recordbatch.Record) *Record {
 	if r.HeaderCount > 0 {
 		for h := range r.Headers() {
 			switch string(h.Key) {
-			case "__key_schema_id":
+			case keyFrameHeader:
 				keyHeader = h
-			case "__value_schema_id":
+			case valueFrameHeader:
 				d.valueHeader = h
 			}
 		}
