@@ -51,8 +51,8 @@ var mostUsedFlags = map[string][]string{
 var flagGroups = map[string][]helpGroup{
 	"dump": {
 		{"Select records", []string{
-			"offset", "tail", "limit", "from-offset", "to-offset", "from-time", "to-time", "grep", "key", "value", "header", "producer-id",
-			"committed", "skip-damaged", "only-damaged", "only-undecodable",
+			"offset", "tail", "limit", "from-offset", "to-offset", "from-time", "to-time", "grep", "key", "value", "header", "ignore-case",
+			"producer-id", "committed", "skip-damaged", "only-damaged", "only-undecodable",
 		}},
 		{"Choose what to print", []string{"print-data-log", "deep-iteration", "skip-record-metadata", "kcat-json", "summary", "hex"}},
 		{"Decode keys and values", []string{"decode", "schemas", "value-schema", "value-type", "key-schema", "key-type", "value-format"}},

@@ -32,13 +32,13 @@ func (w *recordWriter) envelope(dst []byte, b *recordbatch.Batch, r *recordbatch
 
 	dst = append(dst, `,"key":`...)
 	if key := w.decodedKey(d); r.HasKey && len(key) > 0 {
-		dst = append(dst, key...)
+		dst = appendSchemaID(append(dst, key...), `,"key_schema_id":`, d.schemaSide(keySide))
 	} else {
 		dst = w.content(dst, r.Key, r.HasKey, &w.KeyText, keyIsBase64)
 	}
 	dst = append(dst, `,"payload":`...)
 	if value := w.decodedValueJSON(d); r.HasValue && len(value) > 0 {
-		dst = append(dst, value...)
+		dst = appendSchemaID(append(dst, value...), `,"value_schema_id":`, d.schemaSide(valueSide))
 	} else {
 		dst = w.content(dst, r.Value, r.HasValue, &w.ValueText, `,"payloadEncoding":"base64"`)
 	}
@@ -47,6 +47,14 @@ func (w *recordWriter) envelope(dst []byte, b *recordbatch.Batch, r *recordbatch
 		dst = appendEnvelopeErrors(dst, d)
 	}
 	return w.endObject(dst, r)
+}
+
+// appendSchemaID appends kcat's field for the id of the schema of a decoded key or value, if it has one.
+func appendSchemaID(dst []byte, label string, s *schemas.Side) []byte {
+	if s.ID == 0 { // a registry counts from 1
+		return dst
+	}
+	return appendInt(dst, label, int64(s.ID))
 }
 
 // envelopeStart returns the start of an envelope, up to its headers. A message of format v0 has no timestamp, so kcat

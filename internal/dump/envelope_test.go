@@ -46,6 +46,7 @@ func TestEnvelopesOfDecodedRecords(t *testing.T) {
 	framed := changes{schemasLog: registryLog(), "0.log": framedLog()}
 	sampleCases{
 		{"a schema", framed, "0.log", "kcat use-schemas", counts{`"payload":"hi`: 1, `"payloadEncoding"`: 0, `"payload_error":"value, byte`: 1}},
+		{"its id", framed, "0.log", "kcat use-schemas", counts{`","value_schema_id":1}`: 1, "_schema_id": 1}},
 		{"redacted", framed, "0.log", "kcat use-schemas grep=hi redacted", counts{`"payload":"<redacted 11 bytes`: 1, "hi": 0}},
 		{"a redacted error", framed, "0.log", "kcat undecodable redacted", counts{`: undecodable"}`: 1}},
 		{"an internal topic", changes{offsetsLog: offsetCommit(0)}, offsetsLog, "kcat auto", counts{`"payload":{"version":"0","data":{"offset":42,`: 1}},

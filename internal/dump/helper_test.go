@@ -54,6 +54,8 @@ func optionsOf(t *testing.T, settings string) *Options {
 			var header Header
 			header, err = ParseHeader(value)
 			o.Headers = append(o.Headers, header)
+		case name == "ignore-case":
+			err = o.IgnoreCase()
 		case name == "class":
 			o.ValueText, err = DecoderByName(value)
 		case name == "key-class":

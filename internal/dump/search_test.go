@@ -126,3 +126,14 @@ func TestRulingOutABatchChangesNothing(t *testing.T) {
 		t.Errorf("the test is weak: only %d dumps have findings", hasFindings)
 	}
 }
+
+func TestIgnoreCaseAppliesToEveryPattern(t *testing.T) {
+	log := oneRecord(batchtest.Record{Key: []byte("Größe"), Value: []byte("Timeout"), Headers: []batchtest.Header{{Key: "Trace", Value: []byte("aB")}}})
+	const all = "%o, key=^GRÖ value=absent|TIMEOUT grep=timeOUT header=Trace=Ab"
+	logCases{
+		{"exact", log, all, counts{"0,": 0}},
+		{"in any case", log, all + " ignore-case", counts{"0,": 1}},
+		{"the name of a header", log, "%o, header=trace=Ab ignore-case", counts{"0,": 0}},
+		{"a part that keeps its case", log, "%o, value=(?-i)timeout ignore-case", counts{"0,": 0}},
+	}.run(t)
+}

@@ -52,6 +52,9 @@ func Compile(expression string) (*Pattern, error) {
 	return p, nil
 }
 
+// IgnoringCase returns the same pattern with the flag (?i).
+func (p *Pattern) IgnoringCase() (*Pattern, error) { return Compile("(?i)" + p.String()) }
+
 // String returns the source of the pattern.
 func (p *Pattern) String() string { return p.regexp.String() }
 
