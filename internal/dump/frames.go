@@ -33,9 +33,9 @@ func (o *Options) rawSidesOf(d *decoding) side {
 	})
 }
 
-// sampleFrames takes a record as the sample, unless it lacks the side that says the most.
+// sampleFrames takes a record as the sample, unless it is a tombstone, or lacks the only side that matters.
 func (w *renderer) sampleFrames(r *recordbatch.Record) {
-	if w.rawSides == keySide && !r.HasKey || w.rawSides != keySide && !r.HasValue {
+	if !r.HasValue || w.rawSides == keySide && !r.HasKey {
 		return
 	}
 	w.needsSample = false

@@ -54,9 +54,9 @@ func (o *Options) omitsUncommitted() bool {
 	return o.Format == Envelope && !o.Committed && !o.Uncommitted && !mustSeeEveryRecord
 }
 
-// lookAheadIn sets r.lookahead for the files of a view. Named files that share a view also share the reading.
+// lookAheadIn sets r.lookahead for the files of a view. The named files of a partition share the reading.
 func (r *run) lookAheadIn(v *logdir.View) {
-	if r.omitsUncommitted() && (r.lookahead == nil || r.lookahead.View() != v) {
+	if r.omitsUncommitted() && (r.lookahead == nil || !r.lookahead.Covers(v)) {
 		r.stopLookahead()
 		r.lookahead = salvage.NewLookahead(r.ctx, r.store, v)
 	}

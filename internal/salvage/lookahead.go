@@ -43,8 +43,10 @@ func NewLookahead(ctx context.Context, s *store.Store, v *logdir.View) *Lookahea
 	return &Lookahead{ctx: ctx, store: s, view: v}
 }
 
-// View returns the view that was given to NewLookahead.
-func (l *Lookahead) View() *logdir.View { return l.view }
+// Covers reports whether l also answers for the files of a view. Without a running broker, all views of a listing are alike.
+func (l *Lookahead) Covers(v *logdir.View) bool {
+	return v == l.view || !v.LockHeld && v.Partition == l.view.Partition
+}
 
 // Close ends the reading, and returns the first error that has left a status unknown.
 func (l *Lookahead) Close() error {
