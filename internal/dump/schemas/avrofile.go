@@ -20,10 +20,25 @@ const avroExtension = ".avsc"
 // wholeUnion is the type name with which the user says that the list in an .avsc file is a union on the wire.
 const wholeUnion = "union"
 
+// avroPath has the Avro types that were read for a path.
+type avroPath struct {
+	library *avroLibrary
+	file    *avroFile // nil for a directory
+	names   typeNames // of the path itself, without those of the files beside it
+}
+
+// isUnion reports whether the path is a file with a JSON array.
+func (p *avroPath) isUnion() bool {
+	if p.file == nil {
+		return false
+	}
+	_, isArray := p.file.root.([]any)
+	return isArray
+}
+
 // avroFile loads a schema with this text. If it uses types that it doesn't define, the files beside it may have them.
-func (l *loader) avroFile(text string) (*version, error) {
-	library := &avroLibrary{definitions: map[string][]*avroDefinition{}, notFound: "If a file in another directory defines " +
-		"that type, give a directory that has all " + avroExtension + " files below it, and choose the record with " + l.typeFlag}
+func (l *loader) avroFile(text string) (*avroPath, error) {
+	library := newAvroLibrary(l.typeFlag)
 	file, err := library.add(l.path, text)
 	if err != nil {
 		return nil, err
@@ -34,22 +49,38 @@ func (l *loader) avroFile(text string) (*version, error) {
 			return nil, err
 		}
 	}
-	if err := library.check(file); err != nil {
-		return nil, err
-	}
-	_, isUnion := file.root.([]any)
-	isList := isUnion && len(names.top) > 0
-	if isUnion && l.typeName == wholeUnion || !isList && l.typeName == "" {
-		return library.compile(file, file.root)
+	return &avroPath{library, file, names}, nil
+}
+
+// hasOnlyOtherAvroTypes reports whether the path is Avro, and lacks the type that the user has named.
+func (l *loader) hasOnlyOtherAvroTypes() bool {
+	return l.avro != nil && l.wantedName() != "" && !l.wantsWholeUnion() && len(l.avro.names.fitting(l.wantedName())) == 0
+}
+
+func (l *loader) wantsWholeUnion() bool { return l.typeName == wholeUnion && l.avro.isUnion() }
+
+// compileAvro returns the type that the user wants.
+func (l *loader) compileAvro() (*version, error) {
+	library, file, names := l.avro.library, l.avro.file, l.avro.names
+	if file != nil {
+		if err := library.check(file); err != nil {
+			return nil, err
+		}
+		isList := l.avro.isUnion() && len(names.top) > 0
+		if l.wantsWholeUnion() || !isList && l.typeName == "" {
+			return library.compile(file, file.root)
+		}
 	}
 	name, err := l.choose(names)
 	switch {
-	case err != nil && l.typeName == "":
+	case err == nil:
+		return library.compile(file, avroReference{FullName: name})
+	case file == nil:
+		return nil, library.withSkipped(err)
+	case l.typeName == "":
 		return nil, fmt.Errorf("%w. If the producer writes them as a union, give %s %s", err, l.typeFlag, wholeUnion)
-	case err != nil:
-		return nil, err
 	}
-	return library.compile(file, avroReference{FullName: name})
+	return nil, err
 }
 
 // avroFilesBeside returns the paths of the other schemas in the directory of a file, as far as that can be listed.
@@ -64,10 +95,9 @@ func avroFilesBeside(path string) (paths []string) {
 	return paths
 }
 
-// avroDirectory loads a type from the files with these names below the directory.
-func (l *loader) avroDirectory(files []string) (*version, error) {
-	library := &avroLibrary{definitions: map[string][]*avroDefinition{},
-		notFound: "No " + avroExtension + " file below " + l.path + " defines that type"}
+// avroDirectory loads the files with these names below the directory.
+func (l *loader) avroDirectory(files []string) (*avroPath, error) {
+	library := newAvroLibrary(l.typeFlag)
 	paths := make([]string, len(files))
 	for i, name := range files {
 		paths[i] = filepath.Join(l.path, name)
@@ -80,11 +110,7 @@ func (l *loader) avroDirectory(files []string) (*version, error) {
 		names.top = append(names.top, library.topRecords(file)...)
 	}
 	names.top = slices.Compact(slices.Sorted(slices.Values(names.top)))
-	name, err := l.choose(names)
-	if err != nil {
-		return nil, library.withSkipped(err)
-	}
-	return library.compile(nil, avroReference{FullName: name})
+	return &avroPath{library: library, names: names}, nil
 }
 
 // addAvroFiles skips a file that it can't open or that isn't JSON, since the wanted type may not need it.

@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,9 +16,14 @@ import (
 type avroLibrary struct {
 	files       []*avroFile
 	definitions map[string][]*avroDefinition // by their full names
+	checked     map[*avroFile]bool
 	budget      budget
 	skipped     error  // why the first file that isn't JSON was left out
-	notFound    string // ends the error for a type that no file defines
+	typeFlag    string // for the advice in errors
+}
+
+func newAvroLibrary(typeFlag string) *avroLibrary {
+	return &avroLibrary{definitions: map[string][]*avroDefinition{}, checked: map[*avroFile]bool{}, typeFlag: typeFlag}
 }
 
 // avroFile is one file of a library.
@@ -26,7 +32,7 @@ type avroFile struct {
 	root           any // flattened, like the node of a definition
 	references     []avroReference
 	ignoresDecimal bool
-	isChecked      bool
+	isUsed         bool // another file needs one of its types
 }
 
 // avroDefinition is a record, an enum or a fixed.
@@ -55,6 +61,19 @@ func (l *avroLibrary) add(path, text string) (*avroFile, error) {
 	f.root = l.flatten(f, tree, "")
 	l.files = append(l.files, f)
 	return f, nil
+}
+
+// include adds the types of another library.
+func (l *avroLibrary) include(other *avroLibrary) {
+	for name, definitions := range other.definitions {
+		l.definitions[name] = append(l.definitions[name], definitions...)
+	}
+	l.skipped = cmp.Or(l.skipped, other.skipped)
+}
+
+// isUsed reports whether a checked file needs a type from one of the library's own files.
+func (l *avroLibrary) isUsed() bool {
+	return slices.ContainsFunc(l.files, func(f *avroFile) bool { return f.isUsed })
 }
 
 // invalid gives an error of parseAvro its place in the file, which was parsed after the sources in before.
@@ -143,14 +162,17 @@ func (l *avroLibrary) isComplete(f *avroFile) bool {
 
 // check parses a file by itself, so that an error has its line. Placeholders stand for the types of other files.
 func (l *avroLibrary) check(f *avroFile) error {
-	if f.isChecked {
+	if l.checked[f] {
 		return nil
 	}
-	f.isChecked = true
+	l.checked[f] = true
 	var placeholders []source
 	for _, r := range f.references {
 		if name, found := l.find(r); len(found) > 0 && f.own(found) == nil {
 			placeholders = append(placeholders, source{text: `{"type":"fixed","size":1,"name":` + quote(name) + "}"})
+			for _, d := range found {
+				d.file.isUsed = true
+			}
 		}
 	}
 	_, err := parseAvro(append(placeholders, f.source))
@@ -160,7 +182,8 @@ func (l *avroLibrary) check(f *avroFile) error {
 	case l.isComplete(f):
 		return f.invalid(placeholders, err)
 	}
-	return l.withSkipped(fmt.Errorf("%w. %s", f.invalid(placeholders, err), l.notFound))
+	return l.withSkipped(fmt.Errorf("%w. If a file in another directory defines that type, repeat the flag with that file or its directory, "+
+		"and choose the record with %s", f.invalid(placeholders, err), l.typeFlag))
 }
 
 // withSkipped adds to the error for a missing type that a file which may define it couldn't be read.

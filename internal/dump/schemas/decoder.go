@@ -112,7 +112,7 @@ func (d *Decoder) DecodeValue(r *recordbatch.Record) *Record {
 func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) {
 	switch {
 	case d.plain != nil:
-		d.decodePlain(to, data)
+		d.decodePlain(to, data, header)
 	case d.registry != nil:
 		d.decodeFramed(to, data, header)
 	}

@@ -21,7 +21,7 @@ import (
 // Files is a schema in the application's own files.
 type Files struct {
 	// Paths has one entry for each version of the schema: an Avro schema, a .proto file, a directory of either, or a
-	// descriptor set. "-" is standard input.
+	// descriptor set. "-" is standard input. An Avro path that doesn't define Type has types that the versions share.
 	Paths []string
 	// Type names a record or a message. It may be empty if there is only one.
 	Type string
@@ -29,73 +29,121 @@ type Files struct {
 
 // Load compiles each version, and chooses its type. An error tells the user to do that with typeFlag if necessary.
 func (f Files) Load(ctx context.Context, stdin io.Reader, typeFlag string) (*Plain, error) {
+	return interruptible.Call(ctx, func() (*Plain, error) {
+		var versions, shared []*loader
+		for _, path := range f.Paths {
+			l := &loader{ctx: ctx, stdin: stdin, path: path, typeName: f.Type, typeFlag: typeFlag}
+			if err := l.load(); err != nil {
+				return nil, err
+			}
+			if l.hasOnlyOtherAvroTypes() {
+				shared = append(shared, l)
+			} else {
+				versions = append(versions, l)
+			}
+		}
+		return compileVersions(versions, shared)
+	})
+}
+
+// compileVersions compiles the paths that define the wanted type. The shared ones have Avro types that these may use.
+func compileVersions(versions, shared []*loader) (*Plain, error) {
 	plain := new(Plain)
-	for _, path := range f.Paths {
-		l := &loader{ctx: ctx, stdin: stdin, path: path, typeName: f.Type, typeFlag: typeFlag}
-		v, err := interruptible.Call(ctx, l.load)
+	for _, l := range versions {
+		v, err := l.compile(shared)
 		if err != nil {
 			return nil, err
 		}
 		plain.versions = append(plain.versions, v)
 		if v.ignoresDecimal {
-			plain.IgnoredDecimals = append(plain.IgnoredDecimals, path)
+			plain.IgnoredDecimals = append(plain.IgnoredDecimals, l.path)
+		}
+	}
+	for _, l := range shared {
+		if !l.avro.library.isUsed() { // the user has meant it as a version, so say why it is none
+			_, err := l.compile(nil)
+			return nil, err
 		}
 	}
 	return plain, nil
 }
 
-// loader reads the files of one version of a schema.
+// loader reads the files of one path.
 type loader struct {
 	ctx                      context.Context
 	stdin                    io.Reader
 	path, typeName, typeFlag string
 	size                     int64 // of the files that it has read
+
+	// load sets one of these. Avro is compiled later, because it may need the types of other paths.
+	protobuf *version
+	avro     *avroPath
+
+	protobufErr error // why the .proto files of a directory that has Avro too don't give the wanted type
 }
 
-func (l *loader) load() (*version, error) {
+func (l *loader) load() error {
 	if info, err := os.Stat(l.path); err == nil && info.IsDir() { // opening the file reports the error
 		return l.directory()
 	}
 	content, err := l.read(l.path)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if set := parseDescriptorSet(content); set != nil {
-		return l.descriptorSet(set)
+		l.protobuf, err = l.descriptorSet(set)
+		return err
 	}
 	text, err := asText(content)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", l.path, err)
+		return fmt.Errorf("%s: %w", l.path, err)
 	}
-	switch format, err := formatOf(l.path, text); {
-	case err != nil:
-		return nil, err
-	case format == formatAvro:
-		return l.avroFile(text)
+	format, err := formatOf(l.path, text)
+	switch format {
+	case formatAvro:
+		l.avro, err = l.avroFile(text)
+	case formatProtobuf:
+		l.protobuf, err = l.protoFile(text)
 	}
-	return l.protoFile(text)
+	return err
 }
 
 // directory loads the .proto files below a directory, or its .avsc files if those don't give the wanted type.
-func (l *loader) directory() (*version, error) {
+func (l *loader) directory() error {
 	protoFiles, avroFiles, err := schemaFilesIn(l.path)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", l.path, err)
+		return fmt.Errorf("%s: %w", l.path, err)
 	case len(protoFiles)+len(avroFiles) == 0:
-		return nil, fmt.Errorf("%s has no %s or %s files. If a schema has another extension, name that file", l.path, avroExtension, protoExtension)
-	case len(protoFiles) == 0:
-		return l.avroDirectory(avroFiles)
+		return fmt.Errorf("%s has no %s or %s files. If a schema has another extension, name that file", l.path, avroExtension, protoExtension)
+	case len(protoFiles) > 0:
+		l.protobuf, err = l.protoDirectory(protoFiles)
+		if err == nil || len(avroFiles) == 0 || l.typeName == "" {
+			return err
+		}
+		l.protobufErr, l.size = err, 0
 	}
-	v, protoErr := l.protoDirectory(protoFiles)
-	if protoErr == nil || len(avroFiles) == 0 || l.typeName == "" {
-		return v, protoErr
+	l.avro, err = l.avroDirectory(avroFiles)
+	return l.withProtobufErr(err)
+}
+
+// compile returns the version in a path that was loaded.
+func (l *loader) compile(shared []*loader) (*version, error) {
+	if l.avro == nil {
+		return l.protobuf, nil
 	}
-	l.size = 0
-	if v, err = l.avroDirectory(avroFiles); err != nil {
-		return nil, fmt.Errorf("as Protobuf: %w; as Avro: %w", protoErr, err)
+	for _, other := range shared {
+		l.avro.library.include(other.avro.library)
 	}
-	return v, nil
+	v, err := l.compileAvro()
+	return v, l.withProtobufErr(err)
+}
+
+func (l *loader) withProtobufErr(avroErr error) error {
+	if avroErr == nil || l.protobufErr == nil {
+		return avroErr
+	}
+	return fmt.Errorf("as Protobuf: %w; as Avro: %w", l.protobufErr, avroErr)
 }
 
 // schemaFilesIn returns the names of the files below dir, relative to it. It skips hidden directories, such as .git.
@@ -164,16 +212,24 @@ type typeNames struct {
 	all  []string // also the nested and the imported ones
 }
 
-// choose returns the full name of the type that the user wants. A name may lack its package if that is unambiguous.
+// fitting returns the full names that the user may mean by a name, which may be empty or lack its package.
+func (n typeNames) fitting(wanted string) []string {
+	switch {
+	case wanted == "":
+		return n.top
+	case slices.Contains(n.all, wanted):
+		return []string{wanted}
+	}
+	return slices.DeleteFunc(slices.Clone(n.all), func(name string) bool { return !strings.HasSuffix(name, "."+wanted) })
+}
+
+// wantedName returns the name of the type without the dot that descriptors write before a full name.
+func (l *loader) wantedName() string { return strings.TrimPrefix(l.typeName, ".") }
+
+// choose returns the full name of the type that the user wants, if that is unambiguous.
 func (l *loader) choose(names typeNames) (string, error) {
-	wanted := strings.TrimPrefix(l.typeName, ".") // as descriptors write a full name
-	if slices.Contains(names.all, wanted) {
-		return wanted, nil
-	}
-	fitting := names.top
-	if wanted != "" {
-		fitting = slices.DeleteFunc(slices.Clone(names.all), func(name string) bool { return !strings.HasSuffix(name, "."+wanted) })
-	}
+	wanted := l.wantedName()
+	fitting := names.fitting(wanted)
 	switch {
 	case len(fitting) == 1:
 		return fitting[0], nil

@@ -27,8 +27,9 @@ func inRepository(t *testing.T, files map[string]string) {
 	}
 }
 
-func load(t *testing.T, path, typeName string) (*Plain, error) {
-	return Files{[]string{path}, typeName}.Load(t.Context(), strings.NewReader(`"int"`), "--type")
+// load loads paths that are separated by spaces.
+func load(t *testing.T, paths, typeName string) (*Plain, error) {
+	return Files{strings.Fields(paths), typeName}.Load(t.Context(), strings.NewReader(`"int"`), "--type")
 }
 
 func inPackage(name, body string) string {
@@ -116,6 +117,16 @@ func TestSchemaFiles(t *testing.T) {
 		"versions/v1/Item.avsc":  avroRecord("Item", `"int"`),
 		"versions/v2/Item.avsc":  avroRecord("Item", `"string"`),
 		"versions/v2/Whole.avsc": avroRecord("Whole", avroRecord("Item", `"boolean"`)),
+		"inner/v1.avsc":          avroRecord("Order", symbol("X")),
+		"inner/v2.avsc":          avroRecord("Order", symbol("Y")),
+		"moved/order/v1.avsc":    avroRecord("Order", symbol("X")),
+		"moved/order/v2.avsc":    avroRecord("Order", `"E"`),
+		"moved/common/E.avsc":    symbol("Y"),
+		"deep/Order.avsc":        avroRecord("Order", `"Item"`),
+		"deep/v1.avsc":           avroRecord("Item", symbol("X")),
+		"deep/v2.avsc":           avroRecord("Item", symbol("Y")),
+		"copies/a.avsc":          avroRecord("Order", `["null","Order",`+symbol("X")+"]"),
+		"copies/b.avsc":          avroRecord("Order", `["null","Order","E"]`),
 		"both/a.avsc":            avroRecord("A", `"int"`),
 		"both/p.proto":           inPackage("p", "message P { int32 n = 1; }"),
 	})
@@ -188,6 +199,16 @@ func TestSchemaFiles(t *testing.T) {
 		{"versions/v1", "Order", "\x0e", `{"f":{"f":7}}`},
 		{"versions", "Whole", "\x01", `{"f":{"f":true}}`},
 		{"versions", "Order", "", "versions/v1/Item.avsc and versions/v2/Item.avsc have different definitions of Item"},
+		{"inner", "", "", "inner/v1.avsc and inner/v2.avsc have different definitions of E. Repeat the flag"},
+		{"inner/v2.avsc inner/v1.avsc", "", "\x00", `{"f":"Y"}`},
+		{"deep", "Order", "", "deep/v1.avsc and deep/v2.avsc have different definitions of E"},
+		{"copies", "", "\x02\x04\x00", `{"f":{"f":"X"}}`},
+		{"moved", "Order", "", "moved/order/v1.avsc and moved/common/E.avsc have different definitions of E"},
+		{"moved/order/v2.avsc moved/order/v1.avsc moved/common", "Order", "\x00", `{"f":"Y"}`},
+		{"moved/common/E.avsc moved/order/v1.avsc moved/order/v2.avsc", "Order", "\x00", `{"f":"X"}`},
+		{"shop/Invoice.avsc shop/common", "Invoice", "\x0e", `{"f":{"f":7}}`},
+		{"shop/Invoice.avsc shop/common", "", "", "and choose the record with --type"},
+		{"inner/v1.avsc both/a.avsc", "Order", "", "both/a.avsc has no record named Order. It has A"},
 		{"both", "", "\x08\x07", `{"n":7}`},
 		{"both", "A", "\x0e", `{"f":7}`},
 		{"both", "Unrelated", "", "It has p.P; as Avro: both has no record named Unrelated. It has A"},

@@ -36,7 +36,7 @@ func FuzzDecode(f *testing.F) {
 		format := formats[int(number)%len(formats)]
 		d := single(format, " "+schema)
 		if isPlain {
-			library := &avroLibrary{definitions: map[string][]*avroDefinition{}}
+			library := newAvroLibrary("--type")
 			file, err := library.add("f", schema)
 			if err == nil && library.check(file) == nil {
 				_, _ = library.compile(file, file.root) // it must not panic

@@ -2,6 +2,8 @@ package schemas
 
 import (
 	"errors"
+	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -51,7 +53,7 @@ func singleObjectHeader(schema string) string {
 	return singleObjectMarker + string(fingerprint)
 }
 
-var guidFrame = "\x01" + strings.Repeat("g", 16)
+var guidFrame = "\x01" + strings.Repeat("g\xfe", 8)
 
 func TestAWrongSchemaIsNoticed(t *testing.T) {
 	const message = `syntax = "proto3"; message M { int32 n = 1; M m = 2; }`
@@ -93,16 +95,66 @@ func TestAWrongSchemaIsNoticed(t *testing.T) {
 }
 
 // The id 12 is also the length of a text of 6 bytes, so the frame and the record after it pass for another record.
-func TestFramedAvroThatFitsByAccidentIsNoticed(t *testing.T) {
-	const schema = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"int"},
+func TestAvroThatFitsWithAndWithoutAFrame(t *testing.T) {
+	const fiveFields = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"int"},
 		{"name":"c","type":"int"},{"name":"d","type":"int"},{"name":"text","type":"string"}]}`
-	d, err := plainOf(formatAvro, schema)
-	if err != nil {
-		t.Fatal(err)
+	const twoFields = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"text","type":"string"}]}`
+	const fifteenLetters = "abcdefghijklmno"
+	for _, c := range []struct {
+		schema, data, header, want string
+		id                         int32
+	}{
+		{fiveFields, framed(12, "\x02\x04\x06\x08\x02x"), "", `{"a":1,"b":2,"c":3,"d":4,"text":"x"}`, 12},
+		{fiveFields, framed(12, "carpet"), "", `{"a":0,"b":0,"c":0,"d":0,"text":"carpet"}`, 0},
+		{fiveFields, framed(12, "0000\x02x"), framed(7, ""), `{"a":0,"b":0,"c":0,"d":0,"text":"0000\u0002x"}`, 7},
+		{twoFields, "\x01" + long(18) + strings.Repeat("\xfe", 15) + "\x0e\x02x", "", `{"a":7,"text":"x"}`, 0},
+		{twoFields, "\x01" + long(33) + fifteenLetters + "p " + fifteenLetters + "p", "", `{"a":-1,"text":"abcdefghijklmnop abcdefghijklmnop"}`, 0},
+	} {
+		d, err := plainOf(formatAvro, c.schema)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if side := d.value.decodeAlone(c.data, c.header); string(side.JSON) != c.want || side.ID != c.id || !side.IsFlawless() {
+			t.Errorf("%q: got %s, %+v", c.data, side.JSON, side)
+		}
 	}
-	for data, looksFramed := range map[string]bool{framed(12, "\x02\x04\x06\x08\x02x"): true, "\x00\x00\x00\x00\x0ccarpet": false} {
-		if got, side := shown(d, data), d.record.Value; side.Err != nil || side.LooksFramed != looksFramed {
-			t.Errorf("%q: got %s, %+v", data, got, side)
+}
+
+func TestWhichMessageAFrameNames(t *testing.T) {
+	const (
+		paid     = `message Paid { optional int32 paid = 1; optional int32 fee = 2; message Part {} }`
+		refunded = `message Refunded { optional int32 refunded = 1; }`
+		first    = "\x00"
+		second   = "\x02\x02"
+	)
+	for _, c := range []struct {
+		versions            []string
+		indexes, body, want string
+	}{
+		{[]string{paid + refunded}, first, "\x08\x07", `{"paid":7}`},
+		{[]string{paid + refunded}, second, "\x08\x07", "name Refunded instead of Paid"},
+		{[]string{paid + refunded}, "\x04\x00\x00", "", "name Paid.Part instead of Paid"},
+		{[]string{refunded + paid}, second, "\x08\x07", `{"paid":7}`},
+		{[]string{paid}, second, "\x08\x07", `{"paid":7}`},
+		{[]string{paid, paid + refunded}, second, "\x08\x07", "name Refunded instead of Paid"},
+		{[]string{paid, refunded + paid}, first, "\x08\x07", "name Paid in one version and Refunded in another"},
+		{[]string{refunded + paid, paid}, first, "\x10\x01", `{"fee":1}`},
+	} {
+		files := map[string]string{}
+		for i, text := range c.versions {
+			files[fmt.Sprintf("v%d.proto", i)] = text
+		}
+		inRepository(t, files)
+		d, err := decoderFor(t, slices.Sorted(maps.Keys(files))...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		frame := framed(1, c.indexes)
+		for data, header := range map[string]string{frame + c.body: "", c.body: frame} {
+			r := Record{Value: d.value.decodeAlone(data, header)}
+			if got := string(r.Value.JSON) + r.Failure(); !strings.Contains(got, c.want) {
+				t.Errorf("%s, %q, header %q: got %s", c.versions, data, header, got)
+			}
 		}
 	}
 }
@@ -125,8 +177,7 @@ func TestPlainAvroIsLikeFramed(t *testing.T) {
 			t.Fatalf("%s, %x: got %s, want %s", schema, data, got, want)
 		}
 		for _, header := range []string{framed(100_001, ""), guidFrame, singleObjectHeader(schema)} {
-			fitsAsItIs := plain.value.bestVersion([]byte(header+data), 0).err == nil && header[0] <= magicGUID
-			if got := shown(plain, header+data); got != want && !fitsAsItIs {
+			if got := shown(plain, header+data); got != want {
 				t.Fatalf("%s, %x: got %s, want %s", schema, header+data, got, want)
 			}
 		}
@@ -138,10 +189,16 @@ func TestPlainAvroIsLikeFramed(t *testing.T) {
 	}
 }
 
-func TestARecordGetsTheFirstVersionThatFitsCompletely(t *testing.T) {
+func TestARecordGetsTheFirstVersionThatExplainsTheMost(t *testing.T) {
 	const pair = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"boolean"}]}`
 	avroVersions := []string{`"int"`, pair, symbol("X")}
 	protoVersions := []string{`message M { optional int32 a = 1; }`, `message M { optional int32 b = 1; optional int32 c = 2; }`}
+	withSymbols := func(symbols string) string {
+		return `enum E { A = 0; ` + symbols + ` } message M { repeated E e = 1; }`
+	}
+	enumVersions := []string{withSymbols(""), withSymbols("B = 1;"), `message M { optional int32 other = 2; }`}
+	const withAny = `import "google/protobuf/any.proto"; message M { optional google.protobuf.Any a = 1; }`
+	anyVersions := []string{withAny, withAny + `message N { optional int32 n = 1; }`}
 	for _, c := range []struct {
 		format     string
 		versions   []string
@@ -157,6 +214,9 @@ func TestARecordGetsTheFirstVersionThatFitsCompletely(t *testing.T) {
 		{formatProtobuf, protoVersions, "\x08\x01\x10\x02", `{"b":1,"c":2}`, false},
 		{formatProtobuf, protoVersions, "\x08\x01\x18\x03", `{"a":1}`, true},
 		{formatProtobuf, protoVersions, "\x10\x02\x18\x03", `{"c":2}`, true},
+		{formatProtobuf, enumVersions, "\x08\x01", `{"e":["B"]}`, false},
+		{formatProtobuf, enumVersions, "\x08\x01\x08\x02", `{"e":["B",2]}`, false},
+		{formatProtobuf, anyVersions, sized(1, anyOf("N", "\x08\x07")), `{"a":{"@type":"x/N","n":7}}`, false},
 	} {
 		d, err := plainOf(c.format, c.versions...)
 		if err != nil {

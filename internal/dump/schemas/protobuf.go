@@ -47,12 +47,15 @@ type span struct {
 // decode writes a record's message, and returns the name of its type. indexes is the path to that type in the
 // schema, from the record's Schema Registry prefix.
 func (s *protoSchema) decode(w *writer, indexes []int64) (string, *Error) {
-	m := s.choose(indexes)
+	m := messageAt(s.top, indexes)
 	if m == nil {
 		return "", w.fail("the schema has no message with the indexes %v", indexes)
 	}
-	return m.name, s.write(w, m, span{start: int32(w.readPosition), end: int32(len(w.data))})
+	return m.name, s.write(w, m, w.rest())
 }
+
+// rest returns the bytes from the readPosition on.
+func (w *writer) rest() span { return span{start: int32(w.readPosition), end: int32(len(w.data))} }
 
 // write writes the outermost message of a key or value.
 func (s *protoSchema) write(w *writer, m *protoMessage, whole span) *Error {

@@ -39,7 +39,7 @@ type protoMessage struct {
 	numbers    []protowire.Number // ascending
 	byNumber   []*protoField      // in the order of numbers
 	nested     []*protoMessage    // the nested messages, including a generated entry type for each map<> field
-	declared   []*protoMessage    // only those that the schema's text declares; choose needs both lists
+	declared   []*protoMessage    // only those that the schema's text declares; messageAt needs both lists
 }
 
 type protoField struct {
@@ -264,11 +264,11 @@ func (s *protoSchema) field(d protoreflect.FieldDescriptor) protoField {
 	return f
 }
 
-// choose returns the message type that a record names, or nil. The indexes are a path: [1, 0] is the first
+// messageAt returns the message type that a record names, or nil. The indexes are a path: [1, 0] is the first
 // message nested in the second top-level message. The Java client counts the messages in the schema's text.
 // Other clients count in the descriptor, which has a hidden message for each map. Java's way is tried first.
-func (s *protoSchema) choose(indexes []int64) (m *protoMessage) {
-	written, nested := s.top, s.top
+func messageAt(top []*protoMessage, indexes []int64) (m *protoMessage) {
+	written, nested := top, top
 	for _, i := range indexes {
 		switch {
 		case i < 0 || i >= int64(len(nested)):

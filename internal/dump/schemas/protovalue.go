@@ -52,6 +52,7 @@ func (w *writer) enum(d protoreflect.EnumDescriptor, n protoreflect.EnumNumber) 
 	case d.FullName() == "google.protobuf.NullValue":
 		w.literal("null")
 	case v == nil:
+		w.unknownValues++
 		w.out = strconv.AppendInt(w.out, int64(n), 10)
 	default:
 		w.out = append(append(append(w.out, '"'), v.Name()...), '"')

@@ -15,7 +15,7 @@ type Record struct{ Key, Value Side }
 // permanently: kafsck can still decode it, but consumers can't.
 type Side struct {
 	JSON   []byte // one line; nil if it wasn't decoded
-	ID     int32  // of the schema in the registry
+	ID     int32  // of the schema in the registry; with IsFromFile, the id in the frame, or 0 if there is none
 	Format string // AVRO, PROTOBUF or JSON; "" without a known schema
 	Name   string // of the record or message; may be ""
 	Err    *Error
@@ -26,18 +26,17 @@ type Side struct {
 	// names the type of the first such Any.
 	PackedAny *Error
 
-	// IsFromFile means that the schema is a Plain one, which has no ID. Only then are the next two fields set.
+	// IsFromFile means that the schema is a Plain one. Only then are the next two fields set.
 	IsFromFile bool
-	// LooksFramed means that the data begins like the wire format of a registry, and either has an Err, or fits
-	// the schema both with and without that frame.
+	// LooksFramed means that the data has an Err, and begins like the wire format of a registry.
 	LooksFramed bool
 	// HasUnknownFields means that the JSON leaves out Protobuf fields that the schema doesn't have.
 	HasUnknownFields bool
 }
 
-// IsFlawless reports whether the side has no error, no doubt, and no part that the JSON hides or may have misread.
+// IsFlawless reports whether the side has no error, no doubt, and no part that the JSON hides.
 func (s *Side) IsFlawless() bool {
-	return s.Err == nil && s.Doubt == nil && s.PackedAny == nil && !s.LooksFramed && !s.HasUnknownFields
+	return s.Err == nil && s.Doubt == nil && s.PackedAny == nil && !s.HasUnknownFields
 }
 
 // Error says where and why a key or a value doesn't decode.

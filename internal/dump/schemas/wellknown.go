@@ -199,6 +199,7 @@ func (w *writer) any(spans []span) (isWritten bool, err *Error) {
 
 func (w *writer) leavePacked(content span, typeName []byte, why string) {
 	w.protobuf.packedAnys++
+	w.unknownValues++
 	if w.packedAny == nil {
 		w.readPosition = int(content.start)
 		w.packedAny = w.fail("an Any of the type %.200q can't be unpacked: %s", typeName, why)

@@ -19,6 +19,7 @@ type writer struct {
 	isStrict      bool   // refuse what no serializer writes, even if a deserializer accepts it
 	hasExtraBytes bool   // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
 	packedAny     *Error // why the first Any that is written in base64 couldn't be unpacked
+	unknownValues int    // how many values are written without their meaning: an enum's as a number, an Any in base64
 
 	protobuf protobufState
 }
@@ -30,6 +31,7 @@ func (w *writer) reset(data []byte) {
 	w.depth = 0
 	w.hasExtraBytes = false
 	w.packedAny = nil
+	w.unknownValues = 0
 }
 
 func (w *writer) fail(format string, args ...any) *Error {

@@ -1,0 +1,185 @@
+package schemas
+
+import (
+	"encoding/binary"
+	"fmt"
+)
+
+// This file chooses how to read a key or value with the user's own schema. The same bytes may fit with and without a
+// frame, and in several versions, each time with another meaning. docs/schemas.md documents the order for users.
+
+// reading is the result of decoding a key or value in one way. Its JSON is in the writer until the next reading.
+type reading struct {
+	*version
+	err           *Error
+	unknownValues int   // see the writer
+	schemaID      int32 // of the frame, if that has one
+	hasExtraBytes bool
+	looksFramed   bool // only with an error
+}
+
+// chooseReading returns the first of these readings that fits. header is the value of the record header that may have
+// the frame, or nil.
+//
+//  1. A single object, in the version that has its fingerprint. If there is such a version, nothing else is tried.
+//  2. The data after a registry's frame, in the best version.
+//  3. The data as it is, in the best version.
+//
+// The frame comes first, because plain Avro rarely begins with several zeros and also fits a second time without them,
+// whereas the id in a frame often passes for the length of a string. Only if there is evidence against the frame does
+// 3 come before 2: a header has the real frame, or the supposed GUID is text.
+func (d *sideDecoder) chooseReading(data, header []byte) reading {
+	fingerprint := fingerprintIn(data)
+	if v := d.plain.withFingerprint(fingerprint); v != nil {
+		return d.readFrom(singleObjectHeaderSize, v, data)
+	}
+	prefix, inHeader := frameIn(data), frameInHeader(header)
+	if !prefix.exists() {
+		r := d.bestVersion(data, &inHeader)
+		if r.err != nil && fingerprint != nil && r.format == formatAvro { // the marker is also the number -98
+			d.readPosition = len(singleObjectMarker)
+			r.err = d.fail("it is in Avro's single-object encoding, and was written with another schema, whose fingerprint is %x", fingerprint)
+		}
+		return r
+	}
+	if inHeader.exists() || prefix.hasTextAsGUID() {
+		if r := d.bestVersion(data, &inHeader); r.err == nil {
+			return r
+		}
+	}
+	framed := d.bestVersion(data, &prefix)
+	if framed.err == nil {
+		return framed
+	}
+	plain := d.bestVersion(data, &inHeader)
+	if plain.err == nil {
+		return plain
+	}
+	return likelierFailure(framed, plain, &prefix)
+}
+
+// likelierFailure returns the reading whose error is more likely to help, for data that seems to begin with a frame.
+func likelierFailure(framed, plain reading, prefix *frame) reading {
+	framed.looksFramed, plain.looksFramed = true, true
+	if !prefix.isGUID() {
+		framed.err.Reason += fmt.Sprintf(", after what looks like a frame with the schema id %d", prefix.schemaID)
+	} else if plain.format == formatAvro { // unlike Protobuf, plain Avro may begin like a GUID
+		return plain
+	}
+	return framed
+}
+
+// withFingerprint returns the Avro version that has a fingerprint, or nil.
+func (p *Plain) withFingerprint(fingerprint []byte) *version {
+	if fingerprint == nil {
+		return nil
+	}
+	for _, v := range p.versions {
+		if v.format == formatAvro && v.fingerprint == binary.LittleEndian.Uint64(fingerprint) {
+			return v
+		}
+	}
+	return nil
+}
+
+// bestVersion reads data with a frame, which may be none, in the version that explains the most. Of equally good
+// versions it takes the one that the user has given first.
+func (d *sideDecoder) bestVersion(data []byte, f *frame) reading {
+	versions := d.plain.versions
+	best := d.read(versions[0], data, f)
+	last := best.version
+	for _, v := range versions[1:] {
+		if best.explainsAll() {
+			break
+		}
+		if r := d.read(v, data, f); r.isBetterThan(&best) {
+			best = r
+		}
+		last = v
+	}
+	if isOverwritten := best.err == nil && best.version != last; isOverwritten {
+		return d.read(best.version, data, f)
+	}
+	return best
+}
+
+func (r *reading) explainsAll() bool { return r.err == nil && !r.hasExtraBytes && r.unknownValues == 0 }
+
+// isBetterThan ranks two versions. One that decodes is best, then one that knows all fields, and then the one that knows
+// more of the values. Of two that fail, the one that got further has the more useful error.
+func (r *reading) isBetterThan(other *reading) bool {
+	switch {
+	case r.err != nil:
+		return other.err != nil && r.err.Byte > other.err.Byte
+	case other.err != nil:
+		return true
+	case r.hasExtraBytes != other.hasExtraBytes:
+		return other.hasExtraBytes
+	}
+	return r.unknownValues < other.unknownValues
+}
+
+// read reads data with a frame, which may be none, in one version.
+func (d *sideDecoder) read(v *version, data []byte, f *frame) reading {
+	start := f.positionInData(f.size)
+	if f.exists() && v.format == formatProtobuf {
+		var err *Error
+		if start, err = d.afterIndexes(v, data, f); err != nil {
+			return reading{version: v, err: err}
+		}
+	}
+	r := d.readFrom(start, v, data)
+	r.schemaID = f.schemaID
+	if hasSkippedBytes := start > 0; hasSkippedBytes && r.err == nil && r.hasExtraBytes { // nothing confirms that they are a frame
+		d.readPosition = len(data)
+		r.err = d.fail("it has fields that the schema doesn't know")
+	}
+	return r
+}
+
+func (d *sideDecoder) readFrom(start int, v *version, data []byte) reading {
+	d.reset(data)
+	d.readPosition = start
+	err := v.decode(&d.writer)
+	if err == nil && len(d.out) > maxText {
+		err = d.tooLong()
+	}
+	return reading{version: v, err: err, hasExtraBytes: d.hasExtraBytes, unknownValues: d.unknownValues}
+}
+
+// afterIndexes returns the position of the Protobuf message that follows a frame. It fails if the indexes may name another
+// message than that of v.
+//
+// They count in the text that the producer has registered, which may be that of any version. If a later version has put
+// Refunded before Paid, the index 0 means either, so the data is only a Paid if it can't be a Refunded. Indexes that name
+// nothing in any version are ignored, because the user's file may be an excerpt.
+func (d *sideDecoder) afterIndexes(v *version, data []byte, f *frame) (start int, err *Error) {
+	d.reset(f.source)
+	d.readPosition = f.size
+	if d.indexes, err = d.messageIndexes(d.indexes[:0]); err != nil {
+		err.Byte = f.positionInData(err.Byte)
+		return 0, err
+	}
+	start = f.positionInData(d.readPosition)
+	for _, other := range d.plain.versions {
+		var reason string
+		switch named := other.messageAt(d.indexes); {
+		case named == nil || named == other.message:
+			continue
+		case v.messageAt(d.indexes) != v.message:
+			reason = fmt.Sprintf("its message indexes name %s instead of %s", named.name, other.name)
+		case d.fitsMessage(other.schema, named, data[start:]):
+			reason = fmt.Sprintf("its message indexes name %s in one version and %s in another", v.name, named.name)
+		default:
+			continue
+		}
+		return 0, &Error{Byte: f.positionInData(f.size), Reason: reason}
+	}
+	return start, nil
+}
+
+// fitsMessage reports whether a message explains all bytes of data.
+func (w *writer) fitsMessage(s *protoSchema, m *protoMessage, data []byte) bool {
+	w.reset(data)
+	return s.write(w, m, w.rest()) == nil && !w.hasExtraBytes
+}
