@@ -4,49 +4,44 @@ import (
 	"encoding/binary"
 	"slices"
 	"unicode/utf8"
+
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // This file recognises what may come before the data of a key or value, without knowing the schemas of a registry.
 
 // frame is the id or the GUID of a schema. For Protobuf, message indexes follow it. The zero value is no frame.
 type frame struct {
-	size       int    // without the message indexes
-	schemaID   int32  // 0 for a GUID
-	source     []byte // begins with the frame
-	isInHeader bool   // source is the value of a record header, not the data itself
+	size     int                 // without the message indexes
+	schemaID int32               // 0 for a GUID
+	header   *recordbatch.Header // has the frame; nil if the data begins with it
 }
 
 // frameIn returns the frame that data seems to begin with.
 func frameIn(data []byte) frame {
 	switch {
 	case beginsLikeID(data):
-		return frame{size: idFrameSize, schemaID: int32(binary.BigEndian.Uint32(data[1:])), source: data}
+		return frame{size: idFrameSize, schemaID: int32(binary.BigEndian.Uint32(data[1:]))}
 	case beginsLikeGUID(data):
-		return frame{size: 1 + len(guid{}), source: data}
+		return frame{size: 1 + len(guid{})}
 	}
 	return frame{}
 }
 
 // frameInHeader returns the frame in the value of a header such as __value_schema_id.
-func frameInHeader(value []byte) frame {
-	f := frameIn(value)
-	f.isInHeader = f.exists()
+func frameInHeader(header *recordbatch.Header) frame {
+	f := frameIn(header.Value)
+	f.header = header
 	return f
 }
 
-func (f *frame) exists() bool { return f.size > 0 }
+func (f frame) exists() bool { return f.size > 0 }
 
-func (f *frame) isGUID() bool { return f.exists() && f.schemaID == 0 }
+func (f frame) isGUID() bool { return f.exists() && f.schemaID == 0 }
 
-// hasTextAsGUID reports whether the second half of a supposed GUID is ASCII, which is rare for a hash. Any plain Avro that
-// begins with true or -1 looks as if it had a GUID, and the letters of a string in it also pass for numbers and lengths.
-func (f *frame) hasTextAsGUID() bool {
-	return f.isGUID() && !slices.ContainsFunc(f.source[f.size-len(guid{})/2:f.size], func(b byte) bool { return b >= utf8.RuneSelf })
-}
-
-// positionInData returns the position in the data that corresponds to a position in the source.
-func (f *frame) positionInData(position int) int {
-	if f.isInHeader {
+// positionInData returns the position in the data that corresponds to a position in or after the frame.
+func (f frame) positionInData(position int) int {
+	if f.header != nil {
 		return 0
 	}
 	return position
@@ -64,6 +59,13 @@ func beginsLikeID(data []byte) bool {
 }
 
 func beginsLikeGUID(data []byte) bool { return len(data) > len(guid{}) && data[0] == magicGUID }
+
+// hasTextAsGUID reports whether data begins like a GUID whose second half is ASCII, which is rare for a hash. Any plain Avro
+// that begins with true or -1 looks as if it had a GUID, and the letters of a string also pass for numbers and lengths.
+func hasTextAsGUID(data []byte) bool {
+	const size = len(guid{})
+	return beginsLikeGUID(data) && !slices.ContainsFunc(data[1:][size/2:size], func(b byte) bool { return b >= utf8.RuneSelf })
+}
 
 // In Avro's single-object encoding, a marker and the fingerprint of the schema come before the data.
 const (

@@ -63,7 +63,7 @@ func (v *version) messageAt(indexes []int64) *protoMessage { return messageAt(v.
 
 // decodePlain decodes a key or value with d.plain. header may have its frame.
 func (d *sideDecoder) decodePlain(to *Side, data []byte, header *recordbatch.Header) {
-	r := d.chooseReading(data, header.Value)
+	r := d.chooseReading(data, header)
 	to.Format, to.Name, to.IsFromFile = r.format, r.name, true
 	to.Err, to.LooksFramed = r.err, r.looksFramed
 	if to.Err == nil {

@@ -3,23 +3,23 @@ package schemas
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // This file chooses how to read a key or value with the user's own schema. The same bytes may fit with and without a
 // frame, and in several versions, each time with another meaning. docs/schemas.md documents the order for users.
 
-// reading is the result of decoding a key or value in one way. Its JSON is in the writer until the next reading.
+// reading is the result of decoding a key or value in one way. The rest, such as its JSON, is in the writer until the next
+// reading. With more than four fields it wouldn't be passed in registers, and small records would take measurably longer.
 type reading struct {
 	*version
-	err           *Error
-	unknownValues int   // see the writer
-	schemaID      int32 // of the frame, if that has one
-	hasExtraBytes bool
-	looksFramed   bool // only with an error
+	err         *Error
+	schemaID    int32 // of the frame, if that has one
+	looksFramed bool  // only with an error
 }
 
-// chooseReading returns the first of these readings that fits. header is the value of the record header that may have
-// the frame, or nil.
+// chooseReading returns the first of these readings that fits. header may have the frame.
 //
 //  1. A single object, in the version that has its fingerprint. If there is such a version, nothing else is tried.
 //  2. The data after a registry's frame, in the best version.
@@ -28,38 +28,38 @@ type reading struct {
 // The frame comes first, because plain Avro rarely begins with several zeros and also fits a second time without them,
 // whereas the id in a frame often passes for the length of a string. Only if there is evidence against the frame does
 // 3 come before 2: a header has the real frame, or the supposed GUID is text.
-func (d *sideDecoder) chooseReading(data, header []byte) reading {
+func (d *sideDecoder) chooseReading(data []byte, header *recordbatch.Header) reading {
 	fingerprint := fingerprintIn(data)
 	if v := d.plain.withFingerprint(fingerprint); v != nil {
-		return d.readFrom(singleObjectHeaderSize, v, data)
+		return reading{version: v, err: d.decodeFrom(singleObjectHeaderSize, v, data)}
 	}
 	prefix, inHeader := frameIn(data), frameInHeader(header)
 	if !prefix.exists() {
-		r := d.bestVersion(data, &inHeader)
+		r := d.bestVersion(data, inHeader)
 		if r.err != nil && fingerprint != nil && r.format == formatAvro { // the marker is also the number -98
 			d.readPosition = len(singleObjectMarker)
 			r.err = d.fail("it is in Avro's single-object encoding, and was written with another schema, whose fingerprint is %x", fingerprint)
 		}
 		return r
 	}
-	if inHeader.exists() || prefix.hasTextAsGUID() {
-		if r := d.bestVersion(data, &inHeader); r.err == nil {
+	if inHeader.exists() || hasTextAsGUID(data) {
+		if r := d.bestVersion(data, inHeader); r.err == nil {
 			return r
 		}
 	}
-	framed := d.bestVersion(data, &prefix)
+	framed := d.bestVersion(data, prefix)
 	if framed.err == nil {
 		return framed
 	}
-	plain := d.bestVersion(data, &inHeader)
+	plain := d.bestVersion(data, inHeader)
 	if plain.err == nil {
 		return plain
 	}
-	return likelierFailure(framed, plain, &prefix)
+	return likelierFailure(framed, plain, prefix)
 }
 
 // likelierFailure returns the reading whose error is more likely to help, for data that seems to begin with a frame.
-func likelierFailure(framed, plain reading, prefix *frame) reading {
+func likelierFailure(framed, plain reading, prefix frame) reading {
 	framed.looksFramed, plain.looksFramed = true, true
 	if !prefix.isGUID() {
 		framed.err.Reason += fmt.Sprintf(", after what looks like a frame with the schema id %d", prefix.schemaID)
@@ -84,43 +84,50 @@ func (p *Plain) withFingerprint(fingerprint []byte) *version {
 
 // bestVersion reads data with a frame, which may be none, in the version that explains the most. Of equally good
 // versions it takes the one that the user has given first.
-func (d *sideDecoder) bestVersion(data []byte, f *frame) reading {
-	versions := d.plain.versions
-	best := d.read(versions[0], data, f)
-	last := best.version
-	for _, v := range versions[1:] {
-		if best.explainsAll() {
-			break
+func (d *sideDecoder) bestVersion(data []byte, f frame) reading {
+	var best reading
+	var bestFit fit
+	for _, v := range d.plain.versions {
+		r := d.read(v, data, f)
+		found := fit{r.err, d.hasExtraBytes, d.unknownValues}
+		if found.explainsAll() {
+			return r
 		}
-		if r := d.read(v, data, f); r.isBetterThan(&best) {
-			best = r
+		if best.version == nil || found.isBetterThan(bestFit) {
+			best, bestFit = r, found
 		}
-		last = v
 	}
-	if isOverwritten := best.err == nil && best.version != last; isOverwritten {
+	if isOverwritten := best.err == nil && best.version != d.plain.versions[len(d.plain.versions)-1]; isOverwritten {
 		return d.read(best.version, data, f)
 	}
 	return best
 }
 
-func (r *reading) explainsAll() bool { return r.err == nil && !r.hasExtraBytes && r.unknownValues == 0 }
+// fit says how much of the data a version explains.
+type fit struct {
+	err           *Error
+	hasExtraBytes bool
+	unknownValues int
+}
+
+func (f fit) explainsAll() bool { return f.err == nil && !f.hasExtraBytes && f.unknownValues == 0 }
 
 // isBetterThan ranks two versions. One that decodes is best, then one that knows all fields, and then the one that knows
 // more of the values. Of two that fail, the one that got further has the more useful error.
-func (r *reading) isBetterThan(other *reading) bool {
+func (f fit) isBetterThan(other fit) bool {
 	switch {
-	case r.err != nil:
-		return other.err != nil && r.err.Byte > other.err.Byte
+	case f.err != nil:
+		return other.err != nil && f.err.Byte > other.err.Byte
 	case other.err != nil:
 		return true
-	case r.hasExtraBytes != other.hasExtraBytes:
+	case f.hasExtraBytes != other.hasExtraBytes:
 		return other.hasExtraBytes
 	}
-	return r.unknownValues < other.unknownValues
+	return f.unknownValues < other.unknownValues
 }
 
 // read reads data with a frame, which may be none, in one version.
-func (d *sideDecoder) read(v *version, data []byte, f *frame) reading {
+func (d *sideDecoder) read(v *version, data []byte, f frame) reading {
 	start := f.positionInData(f.size)
 	if f.exists() && v.format == formatProtobuf {
 		var err *Error
@@ -128,23 +135,22 @@ func (d *sideDecoder) read(v *version, data []byte, f *frame) reading {
 			return reading{version: v, err: err}
 		}
 	}
-	r := d.readFrom(start, v, data)
-	r.schemaID = f.schemaID
-	if hasSkippedBytes := start > 0; hasSkippedBytes && r.err == nil && r.hasExtraBytes { // nothing confirms that they are a frame
+	r := reading{version: v, err: d.decodeFrom(start, v, data), schemaID: f.schemaID}
+	if hasSkippedBytes := start > 0; hasSkippedBytes && r.err == nil && d.hasExtraBytes { // nothing confirms that they are a frame
 		d.readPosition = len(data)
 		r.err = d.fail("it has fields that the schema doesn't know")
 	}
 	return r
 }
 
-func (d *sideDecoder) readFrom(start int, v *version, data []byte) reading {
-	d.reset(data)
-	d.readPosition = start
-	err := v.decode(&d.writer)
-	if err == nil && len(d.out) > maxText {
-		err = d.tooLong()
+func (w *writer) decodeFrom(start int, v *version, data []byte) *Error {
+	w.reset(data)
+	w.readPosition = start
+	err := v.decode(w)
+	if err == nil && len(w.out) > maxText {
+		return w.tooLong()
 	}
-	return reading{version: v, err: err, hasExtraBytes: d.hasExtraBytes, unknownValues: d.unknownValues}
+	return err
 }
 
 // afterIndexes returns the position of the Protobuf message that follows a frame. It fails if the indexes may name another
@@ -153,8 +159,11 @@ func (d *sideDecoder) readFrom(start int, v *version, data []byte) reading {
 // They count in the text that the producer has registered, which may be that of any version. If a later version has put
 // Refunded before Paid, the index 0 means either, so the data is only a Paid if it can't be a Refunded. Indexes that name
 // nothing in any version are ignored, because the user's file may be an excerpt.
-func (d *sideDecoder) afterIndexes(v *version, data []byte, f *frame) (start int, err *Error) {
-	d.reset(f.source)
+func (d *sideDecoder) afterIndexes(v *version, data []byte, f frame) (start int, err *Error) {
+	d.reset(data)
+	if f.header != nil {
+		d.reset(f.header.Value)
+	}
 	d.readPosition = f.size
 	if d.indexes, err = d.messageIndexes(d.indexes[:0]); err != nil {
 		err.Byte = f.positionInData(err.Byte)
