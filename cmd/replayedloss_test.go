@@ -104,7 +104,8 @@ func TestTheBetterReplicaIsReplayedInAnyOrder(t *testing.T) {
 				t.Errorf("%s, %s: the replica alone gives %d:\n%s", r.mode.line, name, exit, said)
 			}
 			_, want := exitAndOutput(t, r.mode.line, intact)
-			for _, paths := range [][]string{{faulty, intact}, {intact, faulty}} {
+			completedByShell := faulty + string(filepath.Separator)
+			for _, paths := range [][]string{{faulty, intact}, {intact, faulty}, {completedByShell, intact}} {
 				if exit, said := exitAndOutput(t, r.mode.line, paths...); exit != 0 || said != want {
 					t.Errorf("%s, %s: exit %d:\n%s\nwant:\n%s", r.mode.line, name, exit, said, want)
 				}

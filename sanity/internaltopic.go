@@ -145,13 +145,13 @@ func (p *partitionCheck) readForLoad(v *logdir.View) {
 	isQuick := p.checker.survey.Quick
 	reader := topiclog.Reader{Topic: p.load.topic, Last: topiclog.All,
 		File: func(e logdir.Entry) { file, ofFile = e.Path, newCombiner(p.report) },
-		Finding: func(f finding.Finding) {
+		Findings: topiclog.Unrated(func(f finding.Finding) {
 			// A full check has already reported the damage of the log, but a quick one may see it here first.
 			// f is dropped if the partition already has MostOfCode findings.
 			if isQuick && f.Code != finding.RecordMalformed && len(p.report.findings) < finding.MostOfCode {
 				p.addOnce(f)
 			}
-		},
+		}),
 		Record: func(r *topiclog.Record) {
 			switch {
 			case r.Offset < p.load.from:

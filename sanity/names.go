@@ -63,7 +63,7 @@ func (p *partitionCheck) checkFileNames() {
 			f.Message = fmt.Sprintf("the offset in the name must have 20 digits: %020d", e.ParsedName.BaseOffset)
 			f.Broker = "the broker doesn't read this file: it opens the one with the right name, and creates it if it is missing"
 			if hidesRecords := e == s.Log && e.Size > 0; hidesRecords {
-				f.Broker = "until it is renamed, the broker uses a new, empty log instead, and consumers never get the records of this file"
+				f.Broker = "until it is renamed, the broker uses a new, empty log instead, and " + f.Readers().Name + " never get the records of this file"
 				// That only happens in a broker's log dir. Elsewhere the finding stays a warning, marked as a risk.
 				if p.checker.isForBroker(p.listing.LogDir()) {
 					f.Severity = finding.Error

@@ -6,7 +6,6 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/loose"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -39,7 +38,7 @@ func (p *partitionCheck) reportRenamedSegments() {
 		keys += n
 		areAllCounted = areAllCounted && isCounted
 		if log.IsMarkedDeleted() {
-			f.Broker = effect.ReadersOf(f.File).Name + " skip the gap, and the next startup removes every .deleted file"
+			f.Broker = f.Readers().Name + " skip the gap, and the next startup removes every .deleted file"
 		}
 	}
 	files := first.Name

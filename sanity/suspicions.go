@@ -140,7 +140,7 @@ func (c *checker) suspectAbsence(r *unitResult, name logdir.PartitionDir) *suspi
 func (r *unitResult) forgetUncertainAbsence(path string) {
 	r.absent = slices.DeleteFunc(r.absent, func(state *evidence.PartitionState) bool { return state.Path == path })
 	r.report.drop(func(f *finding.Finding) bool {
-		return f.Code == finding.RecordsUncertain && logdir.Parent(f.File) == path
+		return f.Code == finding.RecordsUncertain && f.Dir() == path
 	})
 }
 

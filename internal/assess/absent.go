@@ -65,7 +65,7 @@ func (a Assessor) Absent(needs Needs) (absence Absence) {
 
 // supersedes reports whether a finding only suspects a loss in a partition whose logs are known to be deleted.
 func (absence *Absence) supersedes(suspicion finding.Finding) bool {
-	isInPartition := func(f finding.Finding) bool { return logdir.Parent(f.File) == logdir.Parent(suspicion.File) }
+	isInPartition := func(f finding.Finding) bool { return f.Dir() == suspicion.Dir() }
 	return suspicion.Code == finding.RecordsUncertain && slices.ContainsFunc(absence.LastCopies, isInPartition)
 }
 

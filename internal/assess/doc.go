@@ -2,7 +2,7 @@
 // that. A torn last batch is damage after a clean shutdown, but not after a crash, and a deleted segment leaves only intact
 // batches.
 //
-// A reader needs two calls:
+// A reader gets the chosen logs from [store.Store.Walk], and then needs two calls:
 //
 //   - [Assessor.Scan] yields the batches of some logs with their findings already rated, and what is missing beside each log.
 //   - [Assessor.Absent] says what the run lacks although no log shows it, such as a whole partition. The code that all

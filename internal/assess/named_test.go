@@ -65,7 +65,7 @@ func (p threeSegments) scan(bases ...int64) (lost []int64, opened []string) {
 	})
 	for now, err := range s.Views(p.Context(), logdir.OwnSegments) {
 		must(p.T, err)
-		for step, err := range In(s).Scan(p.Context(), now.View, logdir.ScanOptions{Logs: now.Logs()}, nil) {
+		for step, err := range In(s).Scan(p.Context(), now.View, logdir.ScanOptions{Logs: now.Logs()}) {
 			must(p.T, err)
 			if step.Finding != nil {
 				lost = append(lost, step.Finding.Offset)
@@ -133,7 +133,7 @@ func TestAScanPassesOnAReadError(t *testing.T) {
 	var failures []error
 	for now, err := range s.Views(t.Context(), logdir.OwnSegments) {
 		must(t, err)
-		for _, err := range In(s).Scan(t.Context(), now.View, logdir.ScanOptions{Logs: now.Logs()}, nil) {
+		for _, err := range In(s).Scan(t.Context(), now.View, logdir.ScanOptions{Logs: now.Logs()}) {
 			failures = append(failures, err)
 		}
 	}

@@ -61,7 +61,7 @@ func (a Assessor) rateEnd(p *logdir.Partition, log *logdir.Entry, f *finding.Fin
 		f.Message += ", but the .index shows that there were batches"
 	default:
 		f.Severity = finding.Warning
-		if segment.EffectAtEnd(f.Code, known, segment.LacksIndex()) == "" { // otherwise the walk has described it
+		if segment.EffectAtEnd(f, known, segment.LacksIndex()) == "" { // otherwise the walk has described it
 			finding.SetUsualEffect(f)
 		}
 		if !isTorn && a.mayHideBatches(p, log, f) {

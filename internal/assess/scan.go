@@ -11,7 +11,7 @@ import (
 
 // Scan is [logcheck.Scan] with rated findings. Offsets that are missing beside a log get a step with only a Finding, at their
 // place among the batches.
-func (a Assessor) Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompacted func() bool) iter.Seq2[logcheck.Step, error] {
+func (a Assessor) Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions) iter.Seq2[logcheck.Step, error] {
 	return func(yield func(logcheck.Step, error) bool) {
 		var log *logdir.Entry // the one that is being read
 		var missing Lacks     // found between two logs, and not yet yielded
@@ -31,6 +31,8 @@ func (a Assessor) Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions
 			missing = nil
 			return true
 		}
+		// The metadata log has no cleanup policy, but is never compacted.
+		mayBeCompacted := func() bool { return !v.ParsedName.IsMetadata() && a.store.Compaction(v.Partition).Possible() }
 		options := o
 		options.Begin = func(next *logdir.Entry) {
 			finishLog()

@@ -99,6 +99,18 @@ func TestRecordsWithSchemas(t *testing.T) {
 	}.run(t)
 }
 
+func TestTheRegistrysLogGetsTheUsualVerdict(t *testing.T) {
+	const marker, errorLine = "../.kafka_cleanshutdown", `"severity":"error"`
+	torn := append(registryLog(), registryLog()[:40]...)
+	broker := func(cleanShutdown []byte) changes {
+		return changes{"../meta.properties": []byte("version=0\nbroker.id=1\n"), marker: cleanShutdown, schemasLog: torn, "0.log": framedLog()}
+	}
+	sampleCases{
+		{"an unfinished write at a crash", broker(nil), "0.log", "data use-schemas json", counts{decodedValue: 1, errorLine: 0}},
+		{"damage after a clean shutdown", broker([]byte{}), "0.log", "data use-schemas json", counts{decodedValue: 1, errorLine: 1}},
+	}.run(t)
+}
+
 func TestSchemasFromANamedPath(t *testing.T) {
 	registry := sample(t, changes{schemasLog: registryLog(), "export.json": []byte("[" + stringSchema + "]")})
 	log := fileIn(sample(t, changes{"0.log": framedLog()}), "0.log")

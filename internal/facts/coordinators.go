@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
@@ -153,7 +154,7 @@ func (log *coordinatorLog) replay(ctx context.Context) []txnstate.State {
 		return nil
 	}
 	targets := []*logdir.Target{{Path: log.Path, Partition: now}}
-	result, err := txnstate.Load(ctx, targets, typed.Newest, nil, func(f finding.Finding) { damaged = damaged || hidesRecords(&f) })
+	result, err := txnstate.Load(ctx, targets, typed.Newest, topiclog.Unrated(func(f finding.Finding) { damaged = damaged || hidesRecords(&f) }))
 	if err != nil || damaged || result.Skipped > 0 {
 		return nil
 	}

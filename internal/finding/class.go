@@ -31,18 +31,3 @@ func (c Class) HarmsLog() bool { return c == BrokenBytes || c == LacksBatches ||
 
 // NeedsBatches reports whether the remedy is to take batches from the other copies.
 func (c Class) NeedsBatches() bool { return c.HarmsLog() || c == Lagging }
-
-// startupEffect says whether a finding in a log dir's own files prevents the broker from starting. Every
-// code's Explanation has one. For files in a partition, package startup predicts the effect
-// instead.
-type startupEffect uint8
-
-const (
-	_ startupEffect = iota
-	brokerStarts
-	brokerStops
-)
-
-// StopsInLogDir reports whether the code prevents broker startup if it is found in a log dir
-// itself, outside the partitions. The only batches there are those of bootstrap.checkpoint.
-func (c Code) StopsInLogDir() bool { return c.row().ifOutsidePartition == brokerStops }

@@ -4,8 +4,6 @@ package finding
 // that sentence if it has worked out more, such as the number of records that a recovery would delete. The effect of a
 // damaged index is worked out for its whole segment; see Harm.
 
-import "github.com/kafsck/kafsck/internal/finding/effect"
-
 // The consequences that several rows share.
 const (
 	snapshotIsDropped = "if startup needs it, the broker deletes it, loads the previous snapshot and replays the log; normally only the newest one is needed"
@@ -17,21 +15,18 @@ const (
 	remoteBatchIsServed     = "a broker serves the batch from remote storage as it is"
 )
 
-// Consequence returns Broker as users get it. The checks write that field for an ordinary topic, whatever the log is.
-func (f *Finding) Consequence() string { return effect.ReadersOf(f.File).Reword(f.Broker) }
-
 // Recode gives a finding another code, with the severity and the consequence of that code.
 func (f *Finding) Recode(code Code) {
 	f.Code = code
 	f.Severity = code.Severity()
-	f.Broker = code.row().consequence
+	f.Broker = f.Readers().Fill(code.row().consequence)
 }
 
 // RestateAsRemote replaces the consequence of a finding that is about a file of a remote segment. A broker neither
 // loads nor recovers such a segment, but only downloads its files when a consumer or a follower needs them.
 func RestateAsRemote(f *Finding) {
 	if consequence := remoteConsequence(f.Code); consequence != "" {
-		f.SetConsequence(consequence)
+		f.SetConsequence(f.Readers().Fill(consequence))
 		// These count what a recovery would truncate.
 		f.Detail.LostBatches = nil
 		f.Detail.LostRecords = nil
@@ -42,9 +37,9 @@ func RestateAsRemote(f *Finding) {
 func remoteConsequence(code Code) string {
 	switch code.Class() {
 	case BrokenBytes, BadContent:
-		return "if remote storage has the same bytes, consumers may stop here once the local segments have expired"
+		return "if remote storage has the same bytes, {readers} may stop here once the local segments have expired"
 	case Misplaced:
-		return "consumers of this remote segment may skip records, or get them at the wrong offsets"
+		return "{readers} of this remote segment may skip records, or get them at the wrong offsets"
 	}
 	return code.row().remoteConsequence
 }

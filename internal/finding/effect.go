@@ -28,9 +28,9 @@ func SetUsualEffect(f *Finding) {
 // EffectOnReaders says what damaged bytes do as long as they stay in their log.
 func (f *Finding) EffectOnReaders() string {
 	if f.Detail.BeforeLogStart && f.Internal.AtDamage != effect.NobodyReads {
-		return "no consumer reads this part before the log start offset"
+		return f.Readers().Nobody() + " reads this part before the log start offset"
 	}
-	return cmp.Or(f.Internal.AtDamage, effect.ReadersOf(f.File).AtDamage).AtDamage()
+	return cmp.Or(f.Internal.AtDamage, f.Readers().AtDamage).AtDamage()
 }
 
 // EffectOnReadersAnd continues the EffectOnReaders with what a recovery does.

@@ -3,7 +3,6 @@ package finding
 import (
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"reflect"
 
 	"github.com/kafsck/kafsck/internal/text"
@@ -21,6 +20,7 @@ type Finding struct {
 	Code        Code // the kind of fault, such as records-missing
 	Severity    Severity
 	File        string // begins with the PATH that the user gave
+	DirName     string // of the directory that has File, such as orders-0, also if that PATH is "."; not in JSON
 	Position    int64  // first affected byte
 	EndPosition int64  // after the last affected byte
 	Offset      int64  // first affected offset
@@ -120,7 +120,7 @@ func (f *Finding) OwnRecords() int64 {
 // that file is missing.
 func ShownPath(f *Finding) string {
 	if f.Detail.DirectoryMissing {
-		return filepath.Dir(f.File)
+		return f.Dir()
 	}
 	return f.File
 }
@@ -145,10 +145,10 @@ type Claim struct {
 // At returns a finding with code and file set. Its severity and its consequence are the code's own, and the other
 // fields don't apply yet.
 func At(code Code, file string) Finding {
-	return Finding{
-		Code: code, Severity: code.Severity(), File: file, Broker: code.row().consequence,
-		Position: -1, EndPosition: -1, Offset: -1, LastOffset: -1, Slot: -1,
-	}
+	f := Finding{Position: -1, EndPosition: -1, Offset: -1, LastOffset: -1, Slot: -1}
+	f.SetFile(file)
+	f.Recode(code)
+	return f
 }
 
 // Count returns how many faults the finding represents.
@@ -225,7 +225,7 @@ type object struct {
 func (f *Finding) AppendJSON(dst []byte) []byte {
 	encoded, err := json.Marshal(object{
 		"finding", f.Code, f.Severity.String(), f.File, jsonvalue.Offset(f.Position), jsonvalue.Offset(f.EndPosition),
-		jsonvalue.Offset(f.Offset), jsonvalue.Offset(f.LastOffset), jsonvalue.Offset(f.Slot), f.Message, f.Consequence(), &f.Detail,
+		jsonvalue.Offset(f.Offset), jsonvalue.Offset(f.LastOffset), jsonvalue.Offset(f.Slot), f.Message, f.Broker, &f.Detail,
 	})
 	if err != nil {
 		return append(dst, "null"...)
@@ -247,8 +247,10 @@ func ParseJSON(text []byte) (Finding, error) {
 	if o.Type != "finding" || !known || o.Detail == nil {
 		return Finding{}, fmt.Errorf("no finding of a known code: %.100q", text)
 	}
-	return Finding{
-		Code: code, Severity: severity, File: o.File, Position: int64(o.Position), EndPosition: int64(o.EndPosition),
+	f := Finding{
+		Code: code, Severity: severity, Position: int64(o.Position), EndPosition: int64(o.EndPosition),
 		Offset: int64(o.Offset), LastOffset: int64(o.LastOffset), Slot: int64(o.Slot), Message: o.Message, Broker: o.Broker, Detail: *o.Detail,
-	}, nil
+	}
+	f.SetStoredFile(o.File)
+	return f, nil
 }

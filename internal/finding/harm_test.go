@@ -3,6 +3,8 @@ package finding
 import (
 	"slices"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding/effect"
 )
 
 func TestEffectsAreToldWorstFirst(t *testing.T) {
@@ -23,9 +25,10 @@ func TestEffectsAreToldWorstFirst(t *testing.T) {
 func TestEachHarmHasALabelOfItsOwn(t *testing.T) {
 	labelled := map[string]Harm{}
 	for _, h := range Harms {
-		if other, isTaken := labelled[h.Label()]; isTaken || h.Label() == "" {
-			t.Errorf("%s has the label %q, like %q", h, h.Label(), other)
+		label := h.Label(effect.ReadersOf("orders-0"))
+		if other, isTaken := labelled[label]; isTaken || label == "" {
+			t.Errorf("%s has the label %q, like %q", h, label, other)
 		}
-		labelled[h.Label()] = h
+		labelled[label] = h
 	}
 }

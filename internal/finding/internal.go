@@ -9,6 +9,8 @@ type Internal struct {
 	AfterTruncation bool
 	// AtDamage is what damaged bytes do to the readers of their log. It is effect.None if that is the usual effect in their partition.
 	AtDamage effect.Kind
+	// BrokerRefusesFile means that a broker fails at a malformed text file. That depends on the kind of file, and on the release.
+	BrokerRefusesFile bool
 	// DeclaredOffset is what a damaged header gives as the first offset, or −1 without a header. It is only set if
 	// that isn't the finding's Offset, and keeps the finding's fingerprint unchanged.
 	DeclaredOffset *int64
@@ -42,8 +44,6 @@ type Internal struct {
 	// finding. It is only set if a later entry does more harm, and so determines Offset. It keeps the older form
 	// of the finding's fingerprint unchanged, by which other tools match findings between runs.
 	OffsetOfFirstEntry *int64
-	// StopsStartup means that a broker fails at a malformed text file.
-	StopsStartup bool
 	// StoredRecords is the number of records in the directory or files that the finding is about, if they were counted.
 	StoredRecords *int64
 	// TooNew means that the data is intact, but that the Kafka release given by the user can't read it.

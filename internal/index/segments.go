@@ -4,7 +4,6 @@ package index
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"iter"
@@ -18,52 +17,6 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
-
-// Views are the targets of a store, each as of one moment: see store.Store.Views.
-type Views = iter.Seq2[logdir.Viewed, error]
-
-// visit goes through the targets. It calls read for each partition with the segments that the user's flags
-// select, and for each single file with its segment. It stops when read or failed returns false.
-func visit(ctx context.Context, s *store.Store, views Views, read func(*logdir.Target, *logdir.View, []logdir.Segment) bool, failed func(error) bool) {
-	more := true
-	var previous *logdir.View // consecutive files share a view
-	readView := func(t *logdir.Target, v *logdir.View) error {
-		if t.File != nil {
-			if v != previous {
-				s.ReleaseUnnamed(v)
-			}
-			previous = v
-			segment := v.SegmentOfNamed(t.File).In(v.Partition) // In makes it use the view's open files
-			more = read(t, v, []logdir.Segment{segment})
-			return nil
-		}
-		segments := s.Filter().Segments(v.Loaded().Segments)
-		isChosen := map[string]bool{}
-		for _, log := range logdir.Logs(segments) {
-			isChosen[log.Name] = true
-		}
-		v.ReleaseAllBut(func(log *logdir.Entry) bool { return isChosen[log.Name] })
-		more = read(t, v, segments)
-		return v.Unread()
-	}
-	continuesAfter := func(err error) bool { return more && ctx.Err() == nil && (err == nil || failed(err)) }
-	for now, err := range views {
-		switch {
-		case err != nil:
-		case now.View != nil:
-			err = readView(now.Target, now.View)
-		default:
-			for _, ref := range s.Filter().Select(now.Target.LogDir.Partitions) {
-				if !continuesAfter(ref.View(ctx, func(v *logdir.View) error { return readView(now.Target, v) })) {
-					return
-				}
-			}
-		}
-		if !continuesAfter(err) {
-			return
-		}
-	}
-}
 
 // Drawn chooses the segment that --html shows, and returns how many there were to choose from. For
 // a file, that is its own segment. For a partition, it is the largest segment that has one of the

@@ -38,9 +38,9 @@ func ConfigureSimulation(o *store.Options) {
 // run was cancelled.
 func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentBytes int64, report func(...finding.Finding)) iter.Seq2[*Simulation, error] {
 	return func(yield func(*Simulation, error) bool) {
-		// t is a path that the user named, and v reads one partition in it.
-		visit(ctx, s, s.Views(ctx, logdir.OwnSegments), func(t *logdir.Target, v *logdir.View, segments []logdir.Segment) bool {
-			logs := (&logdir.Partition{Segments: segments}).Logs()
+		// simulateAll returns whether to continue.
+		simulateAll := func(chosen store.Selection) bool {
+			t, v, logs := chosen.Target, chosen.View, chosen.Logs()
 			simulated := func(name string, logs []logdir.Entry) bool {
 				settings := simulatedSettings{intervals, segmentBytes, s.Config(v.Partition).MaxIndexSize}
 				return simulateLogs(ctx, s, v, name, logs, settings, report, yield)
@@ -59,7 +59,12 @@ func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentByt
 				}
 			}
 			return true
-		}, func(err error) bool { return yield(nil, err) })
+		}
+		for chosen, err := range s.Walk(ctx, logdir.OwnSegments) {
+			if err != nil && !yield(nil, err) || err == nil && !simulateAll(chosen) {
+				return
+			}
+		}
 	}
 }
 
@@ -83,8 +88,7 @@ func simulateLogs(ctx context.Context, from *store.Store, v *logdir.View, name s
 	}
 	s := &Simulation{Smallest: math.MaxInt64, MaxIndexSize: settings.maxIndexSize}
 	previousLastOffset := int64(-1)
-	mayBeCompacted := func() bool { return from.Compaction(v.Partition).Possible() }
-	for step, err := range assess.In(from).Scan(ctx, v, logdir.ScanOptions{Logs: logs, Headers: true, IsLastRead: true}, mayBeCompacted) {
+	for step, err := range assess.In(from).Scan(ctx, v, logdir.ScanOptions{Logs: logs, Headers: true, IsLastRead: true}) {
 		if err != nil && (!yield(nil, err) || errors.Is(err, context.Canceled)) {
 			return false
 		}

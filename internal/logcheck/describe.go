@@ -9,7 +9,7 @@ import (
 
 // unusualConsequences has the faults whose consequence isn't the usual one of their code.
 var unusualConsequences = map[Fault]string{
-	JumpsAtEnd:  "the broker doesn't notice it, so consumers get the records with wrong offsets, and this replica's log ends later than the others",
+	JumpsAtEnd:  "the broker doesn't notice it, so {readers} get the records with wrong offsets, and this replica's log ends later than the others",
 	LastTooHigh: "recovery keeps the batch; lookups of the next batch's offsets find this one",
 	WrongHeader: "the broker believes the header, so lookups can find the wrong batch, and recovery can fail or end the log at the wrong offset",
 }
@@ -60,7 +60,7 @@ func (s *Segment) explain(fault Fault, w *Window) finding.Finding {
 		f.Offset = b.First
 		f.LastOffset = b.Last
 		f.Message = fmt.Sprintf(format, args...)
-		f.Broker = cmp.Or(unusualConsequences[fault], f.Broker)
+		f.Broker = cmp.Or(f.Readers().Fill(unusualConsequences[fault]), f.Broker)
 		return f
 	}
 	switch fault {

@@ -185,7 +185,7 @@ func Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompac
 // Assessor knows what the findings about a log mean where that log is. Package assess implements it. The readers that the
 // store needs itself can't import that package, so a command hands it to them.
 type Assessor interface {
-	Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompacted func() bool) iter.Seq2[Step, error]
+	Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions) iter.Seq2[Step, error]
 	Rate(p *logdir.Partition, log *logdir.Entry, f *finding.Finding)
 }
 

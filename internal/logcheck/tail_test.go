@@ -51,7 +51,7 @@ func TestEffectAtEnd(t *testing.T) {
 		if c.isRolled {
 			s.Next = 50
 		}
-		got := s.EffectAtEnd(c.code, c.known, c.lacksIndex)
+		got := s.EffectAtEnd(&finding.Finding{Code: c.code}, c.known, c.lacksIndex)
 		if !strings.Contains(got, c.want) || (got == usual) != (c.want == usual) {
 			t.Errorf("%s: got %q", name, got)
 		}

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // A user may name a single file or partition, but checking it takes its surroundings: an index
@@ -65,7 +67,7 @@ func (p *Partition) followLink() {
 	for _, path := range []string{link, cmp.Or(target, link)} {
 		if d := p.FS().dirAbove(path); d.ofBroker {
 			p.shared.logDir = d
-			p.ParsedName, p.HasName = ParsePartitionDir(baseName(path))
+			p.ParsedName, p.HasName = ParsePartitionDir(dirname.Of(path))
 			return
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // ErrInnerLogDir means that a directory in a log directory is named like a partition, but is a log directory itself.
@@ -89,7 +91,7 @@ func newDir(path string, l listing) *Dir {
 	for _, issue := range l.issues {
 		// A partition that can't be read must be in the list too, so that it is
 		// reported.
-		if name, ok := ParsePartitionDir(baseName(issue.Path)); ok && issue.Kind == Unreadable {
+		if name, ok := ParsePartitionDir(dirname.Of(issue.Path)); ok && issue.Kind == Unreadable {
 			d.Partitions = append(d.Partitions, PartitionRef{Path: issue.Path, ParsedName: name, unread: issue, logDir: d})
 		} else {
 			d.Issues = append(d.Issues, issue)

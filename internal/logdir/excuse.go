@@ -53,7 +53,7 @@ func (w *liveWriteFilter) explain(f *finding.Finding) string {
 	if f.Severity == finding.Info || !isBrokenBatch {
 		return ""
 	}
-	dir, name := filepath.Dir(f.File), ParseName(filepath.Base(f.File))
+	dir, name := f.Dir(), ParseName(filepath.Base(f.File))
 	isLogInUse := name.Kind == KindLog && name.Suffix == NoSuffix && name.HasOffset
 	switch {
 	case !isLogInUse, w.fs.InArchive(f.File), !w.fs.Locked(Parent(dir)):
@@ -76,7 +76,7 @@ func (w *liveWriteFilter) wasTemporary(f *finding.Finding) bool {
 	if w.damagedLog == f.File {
 		return false
 	}
-	change := brokerChange{fs: w.fs, dir: filepath.Dir(f.File), log: func() string { return f.File }}
+	change := brokerChange{fs: w.fs, dir: f.Dir(), log: func() string { return f.File }}
 	if !change.await(context.Background(), &w.retryBudget, always, func() bool { return w.isIntactNow(f) }) {
 		w.damagedLog = f.File
 		return false

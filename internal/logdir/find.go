@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // The user may give a directory above the log directories, such as /var/lib or an unpacked backup.
@@ -109,7 +111,7 @@ func (fsys *FS) Foreign(path string) bool {
 	if _, named := ParsePartitionDir(filepath.Base(realPath(fsys.UnpackedPath(path)))); named {
 		return false
 	}
-	if _, named := ParsePartitionDir(baseName(path)); named {
+	if _, named := ParsePartitionDir(dirname.Of(path)); named {
 		return false
 	}
 	return fsys.kindOf(path) != dirIsOther

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // TransformedError means that a file isn't in Kafka's format for a known reason: a tiered storage
@@ -30,7 +31,7 @@ const (
 
 // IsCompressedObject reports whether a file is a remote .log that a plugin has compressed as a whole.
 func (fsys *FS) IsCompressedObject(path string) bool {
-	name := baseName(path)
+	name := dirname.Of(path)
 	if !IsRemoteObject(name) || ParseName(name).Kind != KindLog {
 		return false
 	}
@@ -59,7 +60,7 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 		return errLFSPointer
 	}
 	// Under a name that a broker loads, such a file is damaged: its data is gone, and a repair must replace it.
-	if !ParseName(baseName(path)).Canonical && sniff.IsMangledAsUTF16(f, size) {
+	if !ParseName(dirname.Of(path)).Canonical && sniff.IsMangledAsUTF16(f, size) {
 		return errUTF16
 	}
 	actual := fsys.UnpackedPath(path) // for standard input or a .log.gz, only the temporary copy ends in .log
@@ -67,11 +68,11 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	if !ok {
 		return nil
 	}
-	name := ParseName(baseName(actual))
+	name := ParseName(dirname.Of(actual))
 	var head [redpandaHeaderSize]byte
 	_, _ = f.ReadAt(head[:], 0) // an error is reported when the log is read
 	switch {
-	case hasRedpandaName(baseName(actual)), isRedpandaHeader(&head):
+	case hasRedpandaName(dirname.Of(actual)), isRedpandaHeader(&head):
 		return errRedpanda
 	case name.HasOffset && string(head[:4]) == sniff.ZstdMagic:
 		return errCompressed

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/stream/readonly"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // Target is the meaning of a path given on the command line: exactly one of File,
@@ -130,7 +131,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	if err := l.errIfEmpty(path); err != nil {
 		return nil, err
 	}
-	if baseName(path) == RemoteIndexCacheDir {
+	if dirname.Of(path) == RemoteIndexCacheDir {
 		return nil, fmt.Errorf("%s: %w: indexes of remote segments belong to no partition here; give the files one by one", path, ErrNotKafka)
 	}
 	// If there are log directories further down, the error names them. Find returns path itself if there are none.
@@ -145,7 +146,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 
 // entryOf returns an Entry for a file that was found by its path, not by listing its directory.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
-	name := baseName(fsys.UnpackedPath(path)) // for a file that was unpacked, this is the name of the unpacked copy
+	name := dirname.Of(fsys.UnpackedPath(path)) // for a file that was unpacked, this is the name of the unpacked copy
 	allocated := StatOnDisk(info).Bytes
 	e := &Entry{Name: name, Path: path, ParsedName: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: allocated < info.Size(),
 		AllocatedBytes: min(info.Size(), allocated), shared: newSharedState(fsys)}
@@ -201,7 +202,7 @@ func kindOfDir(path string, l *listing) dirKind {
 		// The files of tiered storage don't count, or remote-log-index-cache would pass for a partition.
 		return n.RemoteID == "" && (n.HasOffset || n.Kind == KindLeaderEpochCheckpoint || n.Kind == KindPartitionMetadata)
 	})
-	_, hasPartitionName := ParsePartitionDir(baseName(path))
+	_, hasPartitionName := ParsePartitionDir(dirname.Of(path))
 	switch {
 	case slices.ContainsFunc(l.files, onlyInLogDir):
 		return dirIsLogDir
@@ -228,7 +229,7 @@ func IsLogDirFile(name string) bool { return onlyInLogDir(Entry{ParsedName: Pars
 
 // namesLogDirFile reports whether IsLogDirFile is true for any entry, even an unreadable one.
 func (l *listing) namesLogDirFile() bool {
-	hidden := func(i Issue) bool { return i.isUnreadableName() && IsLogDirFile(baseName(i.Path)) }
+	hidden := func(i Issue) bool { return i.isUnreadableName() && IsLogDirFile(dirname.Of(i.Path)) }
 	return slices.ContainsFunc(l.files, onlyInLogDir) || slices.ContainsFunc(l.dirs, onlyInLogDir) || slices.ContainsFunc(l.issues, hidden)
 }
 
@@ -249,7 +250,7 @@ func (fsys *FS) isPartitionDir(d Entry) bool {
 func hasKafkaFile(l *listing) bool {
 	isKafkaName := func(n Name) bool { return n.Kind != KindUnknown && n.Kind != KindLock }
 	return slices.ContainsFunc(l.files, func(e Entry) bool { return isKafkaName(e.ParsedName) }) ||
-		slices.ContainsFunc(l.issues, func(i Issue) bool { return isKafkaName(ParseName(baseName(i.Path))) })
+		slices.ContainsFunc(l.issues, func(i Issue) bool { return isKafkaName(ParseName(dirname.Of(i.Path))) })
 }
 
 func (l *listing) isEmpty() bool { return len(l.files)+len(l.dirs)+len(l.issues) == 0 }

@@ -9,6 +9,7 @@ import (
 	"sort"
 
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // Partition is the listing of a partition directory.
@@ -125,7 +126,7 @@ func (fsys *FS) Partition(path string) (*Partition, error) {
 func newPartition(path string, l listing) *Partition {
 	p := &Partition{Path: path, Issues: l.issues, shared: l.shareState()}
 	p.shared.partition = p
-	p.ParsedName, p.HasName = ParsePartitionDir(baseName(l.fs.UnpackedPath(path))) // orders-0.tgz is orders-0
+	p.ParsedName, p.HasName = ParsePartitionDir(dirname.Of(l.fs.UnpackedPath(path))) // orders-0.tgz is orders-0
 	segments := map[int64]*Segment{}
 	if l.isRemoteFolder(path) {
 		p.addRemoteFiles(l.files)

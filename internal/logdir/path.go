@@ -67,17 +67,6 @@ func Parent(path string) string {
 	return filepath.Dir(clean)
 }
 
-// baseName returns the last element of a path, also for "." and "..".
-func baseName(path string) string {
-	base := filepath.Base(path)
-	if base == "." || base == ".." || base == string(filepath.Separator) {
-		if abs, err := filepath.Abs(path); err == nil {
-			base = filepath.Base(abs)
-		}
-	}
-	return base
-}
-
 // leadsInside reports whether path leads to dir, or below it.
 func (fsys *FS) leadsInside(dir, path string) bool {
 	rel, err := filepath.Rel(realPath(fsys.UnpackedPath(dir)), realPath(fsys.UnpackedPath(path)))

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // pulse shows whether a node writes into a log dir. Each kind of node leaves other signs:
@@ -25,7 +27,7 @@ type fileVersions map[string]FileVersion
 func takePulse(logDir string) *pulse {
 	p := &pulse{logDir: logDir, first: brokerFilesIn(logDir)}
 	for _, path := range slices.Sorted(maps.Keys(p.first)) {
-		partition, _ := ParsePartitionDir(baseName(Parent(path)))
+		partition, _ := ParsePartitionDir(dirname.Above(path))
 		isFrequent := partition.IsMetadata() || filepath.Base(path) == KindHighWatermarks.String()
 		if isFrequent && p.first[path].Exists() {
 			p.frequent = append(p.frequent, path)

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // People download the objects of tiered storage to check them, or to save their records. This file lists a folder of
@@ -58,14 +60,14 @@ func (l *listing) isRemoteFolder(path string) bool {
 		return false
 	}
 	// A broker takes any directory with a partition's name in its log dir for a local partition.
-	_, hasPartitionName := ParsePartitionDir(baseName(path))
+	_, hasPartitionName := ParsePartitionDir(dirname.Of(path))
 	return !hasPartitionName || !l.fs.hasLogDirFile(Parent(path))
 }
 
 // nameRemoteFolder sets the topic and the partition from the path of a remote folder.
 func (p *Partition) nameRemoteFolder() {
 	path := p.FS().UnpackedPath(p.Path)
-	folder, parent := baseName(path), baseName(Parent(path))
+	folder, parent := dirname.Of(path), dirname.Above(path)
 	p.Remote.Location = folder
 	var topic, number string
 	if match := localTieredFolder.FindStringSubmatch(folder); match != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // This file parses and caches the small files of log directories and partitions: the checkpoints,
@@ -114,7 +115,7 @@ func parseListed[T any](e *Entry, kind Kind, issues []Issue, read func(*Entry) P
 		return read(e)
 	}
 	for _, issue := range issues {
-		if issue.isUnreadableName() && baseName(issue.Path) == kind.String() {
+		if issue.isUnreadableName() && dirname.Of(issue.Path) == kind.String() {
 			return Parsed[T]{Path: issue.Path, Err: issue}
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // Marker is the suffix of a partition directory's name, as in orders-0.ID-delete. It says why the directory is not in
@@ -63,7 +65,7 @@ func (p PartitionDir) MaybeTruncated() bool {
 const maxDirName = 255
 
 // MetadataTopic is the topic of the controllers' log.
-const MetadataTopic = "__cluster_metadata"
+const MetadataTopic = dirname.ClusterMetadata
 
 // RemoteIndexCacheDir is the directory of indexes of remote segments.
 const RemoteIndexCacheDir = "remote-log-index-cache"
@@ -96,6 +98,9 @@ func ParsePartitionDir(name string) (p PartitionDir, ok bool) {
 	p.Canonical = front == p.String() && (p.Marker == NoMarker || isUniqueID(p.UniqueID))
 	return p, true
 }
+
+// PartitionOf returns the partition whose directory has the file of a finding. ok is false for any other file.
+func PartitionOf(f *finding.Finding) (p PartitionDir, ok bool) { return ParsePartitionDir(f.DirName) }
 
 func isUniqueID(s string) bool {
 	return len(s) == 32 && strings.Trim(s, "0123456789abcdef") == ""

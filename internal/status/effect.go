@@ -4,6 +4,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/repair/impact"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // Effect is the worst that the faults of a row do until they are repaired, apart from the records that its Figures count. The
@@ -35,7 +36,7 @@ func (row *DamageRow) Effect() Effect {
 	case row.onlyLacksState():
 		return Effect{}
 	case i.BlocksConsumers:
-		return Effect{Kind: effect.ReadersOfPartition(row.Place()).AtDamage}
+		return Effect{Kind: row.Readers().AtDamage}
 	case row.HidesRecords && i.CostsRecords():
 		return Effect{Kind: effect.RecordsHidden}
 	case row.cutsMoreThanItsDamage():
@@ -56,9 +57,12 @@ func (row *DamageRow) Effect() Effect {
 	return Effect{}
 }
 
+// Readers returns those who read the log that the row is about. A missing directory has no Partition, but its Path names it.
+func (row *DamageRow) Readers() effect.Readers { return effect.ReadersOf(dirname.Of(row.Place())) }
+
 // losesMetadata reports whether the metadata log lacks more than the unfinished end that a crash leaves.
 func (row *DamageRow) losesMetadata() bool {
-	isMetadata := effect.ReadersOfPartition(row.Place()).AtDamage == effect.MetadataAtRisk
+	isMetadata := row.Readers().AtDamage == effect.MetadataAtRisk
 	return isMetadata && row.IfStarted.CostsRecords() && !row.LeftToStartup
 }
 

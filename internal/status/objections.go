@@ -17,7 +17,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage"
 )
 
 // The reason of an objection may become the "start?" line of the output, and people act on that line alone. So no
@@ -172,7 +171,7 @@ func objectionsOf(p *repair.Remedy) []*objection {
 }
 
 func hidesMissingPartitions(p *repair.Remedy) bool {
-	return p.Code == finding.MetaPropertiesMalformed && p.FailsStartup && p.LogDir != nil && triage.HidesMissingPartitions(p.LogDir.Evidence)
+	return p.Code == finding.MetaPropertiesMalformed && p.FailsStartup && p.LogDir != nil && p.LogDir.Evidence.HidesMissingPartitions()
 }
 
 func mayBeDeletedOnPurpose(p *repair.Remedy) bool {

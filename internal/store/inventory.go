@@ -196,7 +196,7 @@ func (s *Store) IndexesOfMissingLogs(findings []finding.Finding) (indexes int64)
 	basesIn := map[string][]int64{}
 	for i := range findings {
 		if f := &findings[i]; f.Code.IsLack() {
-			dir := filepath.Dir(f.File)
+			dir := f.Dir()
 			basesIn[dir] = append(basesIn[dir], logdir.ParseName(filepath.Base(f.File)).BaseOffset)
 		}
 	}
@@ -219,20 +219,19 @@ func (s *Store) IndexesOfMissingLogs(findings []finding.Finding) (indexes int64)
 func (s *Store) PartitionsWithoutLog(isNeeded func(logdir.PartitionDir) bool) iter.Seq[*logdir.Partition] {
 	isLog := func(name string) bool { return strings.HasSuffix(name, logdir.KindLog.String()) }
 	return func(yield func(*logdir.Partition) bool) {
-		for _, t := range s.targets {
-			if t.Partition != nil && t.Partition.Newest() == nil && !yield(t.Partition) {
-				return
-			}
-			if t.LogDir == nil {
-				continue
-			}
-			for _, ref := range s.Filter().Select(t.LogDir.Partitions) {
+		for _, in := range s.Inputs() {
+			p := in.Target.Partition
+			if ref := in.Member; ref != nil {
 				if !isNeeded(ref.ParsedName) || slices.ContainsFunc(s.inventory.names[filepath.Clean(ref.Path)], isLog) {
 					continue
 				}
-				if p, err := ref.Open(); err == nil && p.Newest() == nil && !yield(p) {
-					return
+				var err error
+				if p, err = ref.Open(); err != nil {
+					continue
 				}
+			}
+			if p != nil && p.Newest() == nil && !yield(p) {
+				return
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/text/dirname"
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
@@ -23,11 +24,11 @@ const (
 )
 
 var names = [...]string{
-	ConsumerOffsets:   "__consumer_offsets",
-	TransactionState:  "__transaction_state",
-	ShareGroupState:   "__share_group_state",
-	ClusterMetadata:   "__cluster_metadata",
-	RemoteLogMetadata: "__remote_log_metadata",
+	ConsumerOffsets:   dirname.ConsumerOffsets,
+	TransactionState:  dirname.TransactionState,
+	ShareGroupState:   dirname.ShareGroupState,
+	ClusterMetadata:   dirname.ClusterMetadata,
+	RemoteLogMetadata: dirname.RemoteLogMetadata,
 }
 
 // String returns the topic's name in Kafka, "" for None.
@@ -62,12 +63,8 @@ func IsInternal(topic string) bool { return slices.Contains(names[ConsumerOffset
 // "__consumer_offsets-12", including directories that are being deleted or moved,
 // or are stray. It returns None for topics that aren't internal.
 func ForDirectory(name string) Topic {
-	for t := ConsumerOffsets; t <= RemoteLogMetadata; t++ {
-		if rest, ok := strings.CutPrefix(name, names[t]+"-"); ok && rest != "" && rest[0] >= '0' && rest[0] <= '9' {
-			return t
-		}
-	}
-	return None
+	topic, _ := dirname.InternalTopic(name)
+	return Topic(slices.Index(names[:], topic))
 }
 
 // recordType is a type of record in a topic. Only coordinators' records have a key.

@@ -1,7 +1,6 @@
 package triage
 
 import (
-	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -18,7 +17,7 @@ func AfterDamagedReplay(found []*finding.Finding, archives []string, effect stri
 	var partitions []string
 	for _, f := range found {
 		isDamage := !f.Code.Unchecked() && finding.OutcomeOf(f) != outcome.Fine
-		if dir := filepath.Dir(f.File); isDamage && !slices.Contains(partitions, dir) {
+		if dir := f.Dir(); isDamage && !slices.Contains(partitions, dir) {
 			partitions = append(partitions, dir)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -29,7 +28,7 @@ func LostEnds(s *store.Store, findings []*finding.Finding) []string {
 	}
 	for _, f := range findings {
 		if !lacksFlushed[f.File] && IsLostEnd(s, f) && !IsUnusedSpace(f) {
-			partitions[logdir.Parent(f.File)] = true
+			partitions[f.Dir()] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(partitions))

@@ -60,7 +60,7 @@ func PutDeletedLogFirst(s *store.Store, list []faults.Fault) {
 	}
 	partitions := WithDeletedLogs(s)
 	isOfDeletedLog := func(f *finding.Finding) bool {
-		return IsAboutLoss(f) && slices.Contains(partitions, filepath.Base(logdir.Parent(f.File)))
+		return IsAboutLoss(f) && slices.Contains(partitions, f.DirName)
 	}
 	if !faults.PutFirst(list, isOfDeletedLog) { // the system may not show what the broker has open
 		faults.PutFirst(list, IsAboutLoss)
@@ -207,7 +207,7 @@ func rescue(danger string, logDir advice.Word) advice.Step {
 // moveBack returns the step for a log that the broker has open in another place, or the zero Step. p may be nil. The step
 // has no command, because all partitions use the same names, so the file may belong to another partition.
 func moveBack(s *store.Store, f *finding.Finding, p *logdir.Partition, logDir *logdir.Dir) advice.Step {
-	dir := logdir.Parent(f.File)
+	dir := f.Dir()
 	logs := []string{f.File}
 	if p != nil {
 		for _, segment := range p.Segments {

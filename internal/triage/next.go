@@ -173,7 +173,7 @@ func kindOf(f *finding.Finding) logdir.Kind { return logdir.ParseName(filepath.B
 func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []string) {
 	seen := map[string]bool{}
 	for _, f := range findings {
-		path := logdir.Parent(f.File)
+		path := f.Dir()
 		sameKind := (kindOf(f) == logdir.KindLog) == (kindOf(like) == logdir.KindLog)
 		if sameKind && !seen[path] {
 			paths = append(paths, path)

@@ -47,11 +47,11 @@ func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
 	spoiled := map[string]bool{}
 	for _, f := range findings {
 		if SpoilsTxnIndex(f) {
-			spoiled[logdir.Parent(f.File)] = true
+			spoiled[f.Dir()] = true
 		}
 	}
 	for _, f := range findings {
-		if path := logdir.Parent(f.File); f.Code == finding.SnapshotMismatch && spoiled[path] {
+		if path := f.Dir(); f.Code == finding.SnapshotMismatch && spoiled[path] {
 			paths = append(paths, path)
 			spoiled[path] = false // list each partition once
 		}
@@ -163,7 +163,7 @@ func pathsFor(s *store.Store, path string, findings []*finding.Finding) []string
 	}
 	var names []string
 	for _, f := range findings {
-		if logdir.Parent(f.File) == path {
+		if f.Dir() == path {
 			names = append(names, filepath.Base(f.File))
 		}
 	}

@@ -142,7 +142,7 @@ func stopsMetadataReplay(f *fault) bool {
 }
 
 func isNestedLogDir(f *fault) bool {
-	return f.Code == finding.IOError && isLogDir(f.store, f.File) && isLogDir(f.store, logdir.Parent(f.File))
+	return f.Code == finding.IOError && isLogDir(f.store, f.File) && isLogDir(f.store, f.Dir())
 }
 
 func mayHideBatches(f *fault) bool { return f.Detail.MayHideBatches }

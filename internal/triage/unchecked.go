@@ -8,14 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// HidesMissingPartitions reports whether an unusable meta.properties has switched off the search for missing partitions. That search
-// looks up the node's id in the cluster's metadata. With ZooKeeper, or beside a running broker, it uses the checkpoints instead.
-func HidesMissingPartitions(d *evidence.Dir) bool {
-	return d.Listing.MetaProperties != nil && d.NodeID() < 0 && d.Broker.Mode != evidence.ZooKeeper && !d.BrokerRunning
-}
-
-// UncheckedPartitions returns the words that follow "not checked:" if that has happened in a log dir, and otherwise "". They
-// name a partition that the checkpoints list, but that has no directory.
+// UncheckedPartitions returns the words that follow "not checked:" if a log dir wasn't searched for missing partitions,
+// and otherwise "". They name a partition that the checkpoints list, but that has no directory.
 func UncheckedPartitions(s *store.Store) (unchecked string) {
 	const question, remedy = "whether partitions are missing", " (needs meta.properties)"
 	for _, t := range s.Targets() {
@@ -27,7 +21,7 @@ func UncheckedPartitions(s *store.Store) (unchecked string) {
 			continue
 		}
 		files := s.DirEvidence(d)
-		if !HidesMissingPartitions(files) {
+		if !files.HidesMissingPartitions() {
 			continue
 		}
 		for _, name := range evidence.ListedWithoutDirectory(d, *s.Filter()) {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/assess"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -57,5 +56,5 @@ func (p *Printer) reportNewLosses(losses []finding.Finding) {
 
 // IsSameLoss reports whether two findings have the same code and partition.
 func IsSameLoss(a, b *finding.Finding) bool {
-	return a.Code == b.Code && logdir.Parent(a.File) == logdir.Parent(b.File)
+	return a.Code == b.Code && a.Dir() == b.Dir()
 }

@@ -59,7 +59,7 @@ func (r *Result) resetToOneRecord(offset int64) {
 // add adds a fault, or counts it in an earlier one with the same code.
 func (r *Result) add(f finding.Finding) *finding.Finding {
 	if f.Code == finding.BatchCRCMismatch { // of a message inside a wrapper, whose own checksum is right
-		f.Broker = "recovery keeps the batch, because it checks only the wrapper's checksum; consumers check each message, fail here and can't continue"
+		f.Broker = "recovery keeps the batch, because it checks only the wrapper's checksum; " + f.Readers().Name + " check each message, fail here and can't continue"
 	}
 	for i := range r.Faults {
 		if r.Faults[i].Code == f.Code {

@@ -219,7 +219,16 @@ func (b *Broker) partitionNames() map[string]bool {
 
 // knowsAssignment reports whether the files show which partitions this broker should have. That takes the cluster's metadata,
 // and the node id from meta.properties.
-func (d *Dir) knowsAssignment() bool { return d.Cluster != nil && d.NodeID() >= 0 }
+func (d *Dir) knowsAssignment() bool { return d.Cluster != nil && d.knowsNode() }
+
+func (d *Dir) knowsNode() bool { return d.NodeID() >= 0 }
+
+// HidesMissingPartitions reports whether an unusable meta.properties keeps Absent from finding any partition. With ZooKeeper, or
+// beside a running broker, Absent needs no assignment, because it uses the checkpoints instead.
+func (d *Dir) HidesMissingPartitions() bool {
+	needsAssignment := d.Broker.Mode != ZooKeeper && !d.BrokerRunning
+	return needsAssignment && d.Listing.MetaProperties != nil && !d.knowsNode()
+}
 
 // Assigned yields the partitions that belong in this log dir according to the
 // cluster's metadata, in order.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
@@ -89,6 +88,6 @@ func (g gap) doubt() finding.Finding {
 	f.Severity = finding.Warning
 	f.Offset, f.LastOffset = g.first, g.last()
 	f.Message = fmt.Sprintf("no batch has the offsets %d to %d, and nothing shows that the topic is compacted", f.Offset, f.LastOffset)
-	f.Broker = effect.ReadersOf(f.File).Name + " skip the gap. Unless compaction has left it, at least one segment is lost"
+	f.Broker = f.Readers().Name + " skip the gap. Unless compaction has left it, at least one segment is lost"
 	return f
 }

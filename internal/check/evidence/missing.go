@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -326,13 +325,13 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	case unreadable != "":
 		f.Broker = "kafsck can't tell whether they are lost"
 	case a.partition.Remote != nil:
-		f.Broker = "if remote storage lacks them too, consumers can't read these offsets once the local segments have expired"
+		f.Broker = "if remote storage lacks them too, " + f.Readers().Name + " can't read these offsets once the local segments have expired"
 	case maxOffset < a.StartOffset: // before the first log; once this replica leads, its followers delete the offsets too
 		f.Broker = followersDeleteToo
 	case maxOffset < math.MaxInt64 && a.followsDamage(m): // the finding about that damage says what consumers get
 		f.Broker = "replication never fills the gap"
 	case maxOffset < math.MaxInt64: // between two logs
-		f.Broker = "the broker doesn't notice: " + effect.ReadersOf(f.File).Name + " skip the gap, and replication never fills it"
+		f.Broker = "the broker doesn't notice: " + f.Readers().Name + " skip the gap, and replication never fills it"
 	case f.Internal.InCopy:
 		f.Broker = "this copy ends too early, so its readers don't get these records"
 	}

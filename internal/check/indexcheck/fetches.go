@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -69,7 +70,7 @@ func (s *Loaded) failsInBatch() misfetch {
 	return misfetch{finding.FetchesFail, "start inside a batch and fail: " + s.readers() + " get an error"}
 }
 
-func (s *Loaded) readers() string { return effect.ReadersOf(s.Offsets.File).Name }
+func (s *Loaded) readers() string { return effect.ReadersOf(dirname.Above(s.Offsets.File)).Name }
 
 // findsNothing returns the end of a fetch that finds no batch in the segment. LocalLog.read then tries the next one.
 func (s *Loaded) findsNothing(where string) misfetch {

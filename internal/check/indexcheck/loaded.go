@@ -53,7 +53,7 @@ func (s *Loaded) Explain(kind indexfile.Kind, faults []*finding.Finding, effects
 		case f.Code == codes[kind].size:
 			f.SetAllClear(s.ignoredBytes(kind))
 		case kind == indexfile.Txn && f.Severity == finding.Error:
-			f.SetAllClear("this index still hides exactly the aborted records from consumers")
+			f.SetAllClear("this index still hides exactly the aborted records from " + f.Readers().Name)
 		case kind == indexfile.Time && s.NeverExpires && f.Code == codes[kind].preallocated:
 			f.SetAllClear("the broker misdates the segment, but no retention applies to a topic that is only compacted")
 		case kind == indexfile.Txn, !isAboutEntry(f):

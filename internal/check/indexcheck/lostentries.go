@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
@@ -57,9 +58,9 @@ func (p *Pairing) Finding(x *Offsets, times TimeEntries) *finding.Finding {
 	if lost := p.longestLost(all); lost != nil && !p.wasCopiedWhileOpen(x) {
 		f := finding.At(finding.IndexEntriesMissing, x.File)
 		f.Message = p.describeLoss(x, lost)
-		f.Broker = scanEffect(lost.to - lost.from)
+		f.Broker = scanEffect(f.Readers(), lost.to-lost.from)
 		if endsInZeros {
-			f.Broker = scanEffect(p.LogSize)
+			f.Broker = scanEffect(f.Readers(), p.LogSize)
 		}
 		return &f
 	}
@@ -68,12 +69,12 @@ func (p *Pairing) Finding(x *Offsets, times TimeEntries) *finding.Finding {
 	}
 	f := x.zerosAtEnd()
 	f.Severity = finding.Warning
-	f.Broker = "the broker reads the zeros as entries for position 0, and never trims them; " + scanEffect(p.LogSize)
+	f.Broker = "the broker reads the zeros as entries for position 0, and never trims them; " + scanEffect(f.Readers(), p.LogSize)
 	return &f
 }
 
-func scanEffect(bytes int64) string {
-	return "consumers get the right records, but each fetch scans up to " + text.Size(bytes) + " of the log, even after a restart"
+func scanEffect(readers effect.Readers, bytes int64) string {
+	return readers.Name + " get the right records, but each fetch scans up to " + text.Size(bytes) + " of the log, even after a restart"
 }
 
 func (p *Pairing) describeLoss(x *Offsets, lost *stretch) string {

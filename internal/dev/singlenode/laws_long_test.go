@@ -13,11 +13,11 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
@@ -63,7 +63,7 @@ func newDay(t *testing.T, seed uint64, moments ...string) *day {
 func (d *day) targets() []*logdir.Target { return storetest.Open(d.T, d.dir).Targets() }
 
 func (d *day) coordinatorStates() map[int64]txnstate.State {
-	result, err := txnstate.Load(d.ctx, d.targets(), typed.Newest, nil, func(finding.Finding) {})
+	result, err := txnstate.Load(d.ctx, d.targets(), typed.Newest, topiclog.Findings{})
 	d.must(err)
 	states := map[int64]txnstate.State{}
 	for _, state := range result.States {

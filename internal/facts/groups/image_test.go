@@ -72,7 +72,7 @@ type seen struct {
 
 func load(t *testing.T, path string, o groups.Options) []seen {
 	t.Helper()
-	result, err := groups.Load(t.Context(), storetest.Open(t, path), o, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := groups.Load(t.Context(), storetest.Open(t, path), o, topiclog.Unrated(func(f finding.Finding) { t.Errorf("%+v", f) }))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +129,7 @@ func TestHistory(t *testing.T) {
 	write(t, dir, entry{9, 7}, entry{0, 5}, entry{8, 6}, entry{8, -3}, entry{0, -1}, entry{9, -2}, entry{7, 4})
 	o := groups.All
 	o.History = "g"
-	result, err := groups.Load(t.Context(), storetest.Open(t, dir), o, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := groups.Load(t.Context(), storetest.Open(t, dir), o, topiclog.Unrated(func(f finding.Finding) { t.Errorf("%+v", f) }))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func TestHistory(t *testing.T) {
 	// Partitions that were only committed later had no offset before.
 	o = groups.All
 	o.At.Time, o.Groups = second(0)-1, []string{"g"}
-	if early, err := groups.Load(t.Context(), storetest.Open(t, dir), o, func(finding.Finding) {}); err != nil || len(early.Groups) != 0 || !strings.Contains(fmt.Sprint(early.Missing), "no commit of that time") {
+	if early, err := groups.Load(t.Context(), storetest.Open(t, dir), o, topiclog.Findings{}); err != nil || len(early.Groups) != 0 || !strings.Contains(fmt.Sprint(early.Missing), "no commit of that time") {
 		t.Errorf("%+v, %v", early, err)
 	}
 }
@@ -156,7 +156,7 @@ func TestTransactionsStayInTheirPartition(t *testing.T) {
 	if diff := cmp.Diff([]seen{{7, true}}, load(t, dir, groups.All)); diff != "" {
 		t.Error(diff)
 	}
-	if _, err := groups.Load(t.Context(), storetest.Open(t, dir), groups.Options{At: typed.Moment{Offset: 3}}, nil); !errors.Is(err, topiclog.ErrManyPartitions) {
+	if _, err := groups.Load(t.Context(), storetest.Open(t, dir), groups.Options{At: typed.Moment{Offset: 3}}, topiclog.Findings{}); !errors.Is(err, topiclog.ErrManyPartitions) {
 		t.Errorf("an offset of two partitions: %v", err)
 	}
 }
@@ -173,7 +173,7 @@ func TestUnreadableOffsets(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.Chmod(filepath.Join(dir, "__consumer_offsets-0"), 0o700) })
-	if _, err := groups.Load(t.Context(), storetest.Open(t, dir), groups.All, func(finding.Finding) {}); !errors.Is(err, os.ErrPermission) {
+	if _, err := groups.Load(t.Context(), storetest.Open(t, dir), groups.All, topiclog.Findings{}); !errors.Is(err, os.ErrPermission) {
 		t.Error(err)
 	}
 }
@@ -207,7 +207,7 @@ func TestReplicaThatIsAhead(t *testing.T) {
 			}
 		}
 		for _, paths := range [][]string{{short, long}, {long, short}} {
-			r, err := groups.Load(t.Context(), storetest.Open(t, paths...), groups.All, nil)
+			r, err := groups.Load(t.Context(), storetest.Open(t, paths...), groups.All, topiclog.Findings{})
 			if err != nil || r.Seen != 1 || int64(r.Groups[0].Offsets[0].Offset) != want {
 				t.Errorf("epoch %d: %+v, %v", epoch, r, err)
 			}
@@ -231,7 +231,7 @@ func TestLastCommitOfEachKeyCounts(t *testing.T) {
 			segment.Add(batchtest.NewBatch(i, second(i), r))
 		}
 		dir, err := (&batchtest.Partition{Topic: "__consumer_offsets", Segments: []*batchtest.Segment{segment}}).Write(t.TempDir())
-		result, loadErr := groups.Load(t.Context(), storetest.Open(t, dir), groups.All, nil)
+		result, loadErr := groups.Load(t.Context(), storetest.Open(t, dir), groups.All, topiclog.Findings{})
 		if err != nil || loadErr != nil {
 			t.Fatal(err, loadErr)
 		}

@@ -50,7 +50,7 @@ func (c *LastCommits) Add(ctx context.Context, replica *logdir.Partition, last i
 			c.addDamaged(ctx, replica, &f, size)
 		}
 	}
-	_, readErr := topiclog.Replay(ctx, logs, last, withAllMembers(im.visitor(typed.Newest, predictsLoad, noteDamage)))
+	_, readErr := topiclog.Replay(ctx, logs, last, withAllMembers(im.visitor(typed.Newest, predictsLoad, topiclog.Unrated(noteDamage))))
 	for _, g := range im.list(c.consumed.name) {
 		if g.mayCommitOffsets() {
 			c.addGroup(&g)

@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -58,7 +58,7 @@ func TestSkippingReplacedRecordsChangesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		load := func(o Options) *Result {
-			result, err := Load(t.Context(), storetest.Open(t, dir), o, func(finding.Finding) {})
+			result, err := Load(t.Context(), storetest.Open(t, dir), o, topiclog.Findings{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/similar"
@@ -53,8 +52,6 @@ type Options struct {
 	// Tapped, if not nil, has partitions that needn't be read. Result.Partitions leaves them out. It only fits a replay
 	// of all records, without History.
 	Tapped *Tapped
-	// Assessor, if not nil, rates the findings and adds the lost offsets. A caller that checks the logs itself needs none.
-	Assessor logcheck.Assessor
 }
 
 // choosingFlag returns the flag with which the user named a group.
@@ -79,10 +76,9 @@ func (o *Options) targets(s *store.Store) (targets []*logdir.Target) {
 var All = Options{At: typed.Newest}
 
 // Load reads the groups in log directories, or in partitions or logs of
-// __consumer_offsets and __share_group_state. It calls report for damage. If
-// something can't be read, it returns what it could read together with the error. The result is
-// nil if Options.At is an offset and there are several partitions.
-func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Finding)) (*Result, error) {
+// __consumer_offsets and __share_group_state. If something can't be read, it returns what it could read together with the
+// error. The result is nil if Options.At is an offset and there are several partitions.
+func Load(ctx context.Context, s *store.Store, o Options, to topiclog.Findings) (*Result, error) {
 	targets := o.targets(s)
 	logs, err := topiclog.Logs(ctx, targets, topics.ConsumerOffsets, topics.ShareGroupState)
 	if o.At == typed.Newest { // at an earlier moment, the pruned records may still have counted
@@ -93,16 +89,16 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	hasSingleFiles := slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.File != nil })
 	hasReadWholeLogs := o.At == typed.Newest && !hasSingleFiles
 	var im *image
-	begin := func(report func(finding.Finding)) topiclog.Visitor {
+	begin := func(to topiclog.Findings) topiclog.Visitor {
 		im = newImage(s.Version())
 		im.historyOf = o.History
-		visitor := im.visitor(o.At, hasReadWholeLogs, report).Assessed(o.Assessor, o.At)
+		visitor := im.visitor(o.At, hasReadWholeLogs, to)
 		if o.Tapped != nil {
 			visitor.Has = func(log *topiclog.Log) bool { return o.Tapped.moveInto(im, log) }
 		}
 		return visitor
 	}
-	partitions, readErr := topiclog.ReplayBest(ctx, logs, o.At.Offset, begin, report)
+	partitions, readErr := topiclog.ReplayBest(ctx, logs, o.At.Offset, begin, to.Until(o.At))
 	if errors.Is(readErr, topiclog.ErrManyPartitions) {
 		return nil, readErr
 	}
@@ -132,14 +128,14 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 
 // visitor returns what applies records to the image, up to a moment. predictsLoad means that it gets the whole logs, and
 // so can tell whether a coordinator fails to load them.
-func (im *image) visitor(at typed.Moment, predictsLoad bool, report func(finding.Finding)) topiclog.Visitor {
+func (im *image) visitor(at typed.Moment, predictsLoad bool, to topiclog.Findings) topiclog.Visitor {
 	visitor := topiclog.Visitor{
 		End:  im.endLog,
 		File: func(e logdir.Entry) { im.coordinator.path = filepath.Dir(e.Path) },
-		Finding: func(f finding.Finding) {
+		Findings: to.Via(func(f finding.Finding) {
 			im.coordinator.noteDamage(&f)
-			report(f)
-		},
+			to.Report(f)
+		}),
 		Record: func(r *topiclog.Record) {
 			if predictsLoad {
 				im.coordinator.replay(r)

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts/groups"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -43,7 +43,7 @@ func TestOnlyACompleteReplayProvesALoadFailure(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(root, log), segment.Data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		result, err := groups.Load(t.Context(), storetest.Open(t, filepath.Join(root, c.path)), c.options, func(finding.Finding) {})
+		result, err := groups.Load(t.Context(), storetest.Open(t, filepath.Join(root, c.path)), c.options, topiclog.Findings{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -53,7 +53,7 @@ func (t *Tapped) Begin(ctx context.Context, p *logdir.Partition) func(log string
 	r := &tappedReplica{image: newImage(t.release)}
 	r.image.coordinator.path = p.Path
 	const predictsLoad = true
-	visitor := r.image.visitor(typed.Newest, predictsLoad, func(finding.Finding) {})
+	visitor := r.image.visitor(typed.Newest, predictsLoad, topiclog.Findings{})
 	r.reader = &topiclog.Reader{Topic: topics.ConsumerOffsets, Last: topiclog.All, Visitor: visitor}
 
 	t.mutex.Lock()

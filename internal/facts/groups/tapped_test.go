@@ -12,11 +12,11 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/kafsck/kafsck/sanity"
@@ -97,10 +97,10 @@ func TestTappingChangesNothing(t *testing.T) {
 		if random.IntN(5) == 0 {
 			survey.Within = func(*logdir.Partition) offsets.Spans { return offsets.Spans{{First: 40, Last: 40}} }
 		}
-		want, wantErr := Load(t.Context(), s, All, func(finding.Finding) {})
+		want, wantErr := Load(t.Context(), s, All, topiclog.Findings{})
 		options := All
 		options.Tapped = tapDuring(t, s, survey)
-		got, err := Load(t.Context(), s, options, func(finding.Finding) {})
+		got, err := Load(t.Context(), s, options, topiclog.Findings{})
 		read += len(got.Partitions)
 		saved += len(want.Partitions) - len(got.Partitions)
 		got.Partitions = want.Partitions
@@ -120,7 +120,7 @@ func TestAPartitionThatTheCheckCouldNotReadIsNotTakenForComplete(t *testing.T) {
 	s := storetest.WithFailingFile(t, filepath.Join(dir, batchtest.FileName(0, ".log")), dir)
 	options := All
 	options.Tapped = tapDuring(t, s, checks.Survey{})
-	if _, err := Load(t.Context(), s, options, func(finding.Finding) {}); err == nil {
+	if _, err := Load(t.Context(), s, options, topiclog.Findings{}); err == nil {
 		t.Error("no error")
 	}
 }
@@ -138,7 +138,7 @@ func TestAGroupInTwoPartitionsKeepsTheOffsetsOfBoth(t *testing.T) {
 	s := storetest.Open(t, root)
 	options := All
 	options.Tapped = tapDuring(t, s, checks.Survey{})
-	got, err := Load(t.Context(), s, options, func(finding.Finding) {})
+	got, err := Load(t.Context(), s, options, topiclog.Findings{})
 	if err != nil || len(got.Groups) != 1 || len(got.Groups[0].Offsets) != 2 {
 		t.Errorf("got %+v, %v", got.Groups, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -173,7 +174,7 @@ func writeLogDir(t *testing.T, log *batchtest.Partition, records ...batchtest.Re
 
 func loadGroups(t *testing.T, root string) []groups.Group {
 	t.Helper()
-	result, err := groups.Load(t.Context(), storetest.Open(t, root), groups.All, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := groups.Load(t.Context(), storetest.Open(t, root), groups.All, topiclog.Unrated(func(f finding.Finding) { t.Errorf("%+v", f) }))
 	if err != nil {
 		t.Fatal(err)
 	}

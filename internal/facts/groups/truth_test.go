@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // truth is the answer of the running broker about its groups.
@@ -50,7 +51,7 @@ func TestGroupsAreTheBrokers(t *testing.T) {
 			if err := json.Unmarshal(b, &want); err != nil {
 				t.Fatal(err)
 			}
-			result, err := groups.Load(t.Context(), storetest.Open(t, filepath.Join(dir, stage, "d1")), groups.All, func(f finding.Finding) { t.Errorf("%+v", f) })
+			result, err := groups.Load(t.Context(), storetest.Open(t, filepath.Join(dir, stage, "d1")), groups.All, topiclog.Unrated(func(f finding.Finding) { t.Errorf("%+v", f) }))
 			if err != nil || result.Skipped > 0 {
 				t.Fatalf("%v, %d skipped", err, result.Skipped)
 			}

@@ -1,11 +1,15 @@
 package effect
 
 import (
-	"path/filepath"
 	"strings"
+
+	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // Readers are those who read a log. Kafka's internal logs have no consumers.
+//
+// A sentence about read_committed consumers is the same for every log, because only they use a .txnindex and the last
+// stable offset, also in an internal topic.
 type Readers struct {
 	// Name is a noun in the plural.
 	Name string
@@ -16,34 +20,34 @@ type Readers struct {
 var consumers = Readers{"consumers", ConsumersStop}
 
 var readersOfInternalLogs = map[string]Readers{
-	"__cluster_metadata":    {"nodes", MetadataAtRisk},
-	"__consumer_offsets":    {"coordinators", GroupsMayStop},
-	"__remote_log_metadata": {"brokers", UploadsStop},
-	"__share_group_state":   {"coordinators", GroupsMayStop},
-	"__transaction_state":   {"coordinators", ProducersMayFail},
+	dirname.ClusterMetadata:   {"nodes", MetadataAtRisk},
+	dirname.ConsumerOffsets:   {"coordinators", GroupsMayStop},
+	dirname.RemoteLogMetadata: {"brokers", UploadsStop},
+	dirname.ShareGroupState:   {"coordinators", GroupsMayStop},
+	dirname.TransactionState:  {"coordinators", ProducersMayFail},
 }
 
-// ReadersOfPartition returns the readers of the log in a partition directory.
-func ReadersOfPartition(dir string) Readers {
-	topic, _, _ := strings.CutLast(filepath.Base(dir), "-")
-	if readers, isInternal := readersOfInternalLogs[topic]; isInternal {
-		return readers
+// ReadersOf returns the readers of the log in the directory with a name, such as orders-0.
+func ReadersOf(dirName string) Readers {
+	topic, isSetAside := dirname.InternalTopic(dirName)
+	if topic == "" || isSetAside {
+		return consumers
 	}
-	return consumers
+	return readersOfInternalLogs[topic]
 }
 
 // AreConsumers reports whether the log is an ordinary topic's.
 func (r Readers) AreConsumers() bool { return r == consumers }
 
-// Reword makes a text about the consumers of a topic name these readers instead. What it says about read_committed consumers
-// stays, because only they use a .txnindex and the last stable offset, also in an internal topic.
-func (r Readers) Reword(aboutTopic string) string {
+// Nobody returns the subject of a sentence about what none of the readers does.
+func (r Readers) Nobody() string {
 	if r.AreConsumers() {
-		return aboutTopic
+		return "no consumer"
 	}
-	const readCommitted = "read_committed consumers"
-	return strings.NewReplacer(readCommitted, readCommitted, consumers.Name, r.Name, "no consumer reads", "nobody reads").Replace(aboutTopic)
+	return "nobody"
 }
 
-// ReadersOf returns the readers of the log to which a file belongs.
-func ReadersOf(file string) Readers { return ReadersOfPartition(filepath.Dir(file)) }
+// Fill completes a sentence from a table, which has {readers} in place of their Name.
+func (r Readers) Fill(template string) string {
+	return strings.ReplaceAll(template, "{readers}", r.Name)
+}

@@ -75,8 +75,8 @@ func (b *builder) directories(t *logdir.Target) iter.Seq2[directory, error] {
 		case t.Partition != nil:
 			yield(partition(t.Partition), nil)
 		case yield(directory{t.Path, t.LogDir.Files()}, nil):
-			for _, ref := range b.store.Filter().Select(t.LogDir.Partitions) {
-				if p, err := ref.Open(); !yield(partition(p), err) {
+			for _, in := range b.store.InputsOf(t) {
+				if p, err := in.Member.Open(); !yield(partition(p), err) {
 					return
 				}
 			}

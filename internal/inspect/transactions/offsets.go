@@ -7,9 +7,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts/groups"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // Nobody can produce the records of __consumer_offsets again. If an abort has to hide some, a reset of the group takes
@@ -22,7 +22,7 @@ func (s *source) hasCommittedOffsets() bool {
 // resetsFor returns the commands that commit the offsets of an open transaction again.
 func (s *source) resetsFor(ctx context.Context, t *Transaction) (resets []advice.Command) {
 	// The replay of the transactions has reported any damage or error.
-	result, _ := groups.Load(ctx, s.store.Only(s.partition), groups.All, func(finding.Finding) {})
+	result, _ := groups.Load(ctx, s.store.Only(s.partition), groups.All, topiclog.Findings{})
 	for _, g := range result.Groups {
 		for _, o := range pendingOffsets(g.Offsets, t.ProducerID) {
 			reset := s.store.Tools().ResetOffsets(g.Name).Flag("--topic", fmt.Sprintf("%s:%d", o.Topic, o.Partition))

@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // This file finds out how far the consumer groups have read, so that the records which they still need are deleted last.
@@ -33,9 +34,9 @@ func loadConsumers(ctx context.Context, s *store.Store) (all consumers, complete
 		return consumers{logdir.GraylogTopic: {"Graylog": {0: lastProcessed + 1}}}, true
 	}
 	damaged := false
-	result, err := groups.Load(ctx, s, groups.Options{At: typed.Newest, WholeLogDirs: true}, func(f finding.Finding) {
+	result, err := groups.Load(ctx, s, groups.Options{At: typed.Newest, WholeLogDirs: true}, topiclog.Unrated(func(f finding.Finding) {
 		damaged = damaged || f.Severity == finding.Error && !f.Code.IsTail()
-	})
+	}))
 	all = consumers{}
 	for i := range result.Groups {
 		all.add(&result.Groups[i])

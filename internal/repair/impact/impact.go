@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
@@ -36,11 +37,17 @@ const (
 	Fixed          Outcome = "fixed"     // the fault is removed, and never put records at risk
 )
 
-// worstFirst has the losses before a failed startup, because only they can't be undone.
-var worstFirst = []Outcome{
-	Loses, MayLose, StartupFails, Discards, Unreadable, AwaitsOthers, AwaitsDecision, CutsEnd, Misleads,
-	AwaitsRelease, AwaitsOperator, AwaitsShutdown, Stays, Unknown, MisleadsNobody, Fetches, KeepsAll, Fixed,
+// outcomesOfStake orders the outcomes that put the same at stake.
+var outcomesOfStake = [][]Outcome{
+	effect.StakeRecords: {Loses, MayLose},
+	effect.StakeStartup: {StartupFails},
+	effect.StakeUnclear: {Discards, Unreadable, AwaitsOthers, AwaitsDecision, CutsEnd},
+	effect.StakeAnswers: {Misleads},
+	effect.StakeRepair:  {AwaitsRelease, AwaitsOperator, AwaitsShutdown, Stays, Unknown},
+	effect.StakeNothing: {MisleadsNobody, Fetches, KeepsAll, Fixed},
 }
+
+var worstFirst = slices.Concat(outcomesOfStake...)
 
 // Impact is an outcome with its extent. It is also the JSON form.
 type Impact struct {
@@ -98,7 +105,9 @@ func (i Impact) CostsRecords() bool {
 }
 
 // IsHarmless reports whether no client notices anything.
-func (i Impact) IsHarmless() bool { return i.rank() >= slices.Index(worstFirst, MisleadsNobody) }
+func (i Impact) IsHarmless() bool {
+	return slices.Contains(outcomesOfStake[effect.StakeNothing], i.Outcome)
+}
 
 // rank is −1 for an outcome that only a newer kafsck knows, which therefore counts as the worst.
 func (i Impact) rank() int { return slices.Index(worstFirst, i.Outcome) }

@@ -36,7 +36,7 @@ func (a Adviser) controllers() metadata.Adviser {
 // for the finding's code, unless tailorToCode has better ones.
 func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *decision.Decision {
 	d := &decision.Decision{Kind: decision.Manual, Path: path, Code: f.Code, Cause: f, RecordsAtStake: f.Records(), Warning: f.Severity < finding.Error,
-		Situation: strings.TrimSuffix(f.Message+" → "+f.Consequence(), " → ")}
+		Situation: strings.TrimSuffix(f.Message+" → "+f.Broker, " → ")}
 	// While the broker runs, nothing can be repaired. But the records of a -delete directory can be copied out.
 	if dir.Evidence.BrokerRunning && f.Code != finding.PartitionDelete {
 		d.Kind = decision.Running
@@ -194,7 +194,7 @@ func offerToRenameMeta(d *decision.Decision, f *finding.Finding, dir *facts.LogD
 // offerToResetReadOffset recommends the first of the general choices for Graylog's read offset, which moves the file
 // away and loses no message.
 func offerToResetReadOffset(d *decision.Decision, f *finding.Finding) {
-	rename := advice.RenameFile(f.File, filepath.Join(filepath.Dir(f.File), "read-offset.old"))
+	rename := advice.RenameFile(f.File, filepath.Join(f.Dir(), "read-offset.old"))
 	d.Choices[0].Commands = rename.Commands
 	d.ShortAdvice = "rename the read offset file"
 	d.Recommended = rename.WithInstruction("rename the read offset file. Graylog then reads the journal from its start, and may process some messages a second time")

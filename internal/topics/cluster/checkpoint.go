@@ -30,7 +30,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 	reportDamage := func(f finding.Finding) {
 		c.intact = false
 		c.state.incomplete = true
-		l.finding(f)
+		l.findings.Report(f)
 	}
 	c.state = replay{image: newImage(), report: reportDamage, inSnapshot: true}
 	// Errors explained by a damaged batch aren't reported again.
@@ -59,7 +59,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 		}
 	}
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: topiclog.All,
-		Finding: reportDamage,
+		Findings: topiclog.Unrated(reportDamage),
 		Batch: func(b *recordbatch.Batch) {
 			if c.Epoch >= 0 && b.PartitionLeaderEpoch != c.Epoch { // the name bootstrap.checkpoint has no epoch
 				malformed(b.Position, "epoch %d, the name says %d", b.PartitionLeaderEpoch, c.Epoch)

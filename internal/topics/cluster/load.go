@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/typed"
@@ -59,15 +58,15 @@ type Checkpoint struct {
 // Read reads the metadata log in a target: a log directory, the directory of
 // __cluster_metadata, or one of its logs or checkpoints. It reads up to and
 // including the offset last, or everything with topiclog.All. It calls finding for
-// damage. If something can't be read, it returns the rest together with the error.
+// damage, which is unrated. If something can't be read, it returns the rest together with the error.
 func Read(ctx context.Context, target *logdir.Target, last int64, finding func(finding.Finding)) (*Result, error) {
-	return (&loader{last: last, reach: last, finding: finding}).read(ctx, target)
+	return (&loader{last: last, reach: last, findings: topiclog.Unrated(finding)}).read(ctx, target)
 }
 
 // Newest is like Read, but reads only what a starting node replays: the newest intact
 // checkpoint and the log after it. Older damage is not found.
 func Newest(ctx context.Context, p *logdir.Partition, finding func(finding.Finding)) (*Result, error) {
-	return (&loader{last: topiclog.All, reach: topiclog.All, finding: finding, startupOnly: true}).read(ctx, &logdir.Target{Path: p.Path, Partition: p})
+	return (&loader{last: topiclog.All, reach: topiclog.All, findings: topiclog.Unrated(finding), startupOnly: true}).read(ctx, &logdir.Target{Path: p.Path, Partition: p})
 }
 
 func (l *loader) read(ctx context.Context, target *logdir.Target) (*Result, error) {
@@ -110,18 +109,17 @@ func stateFile[T any](l *loader, code finding.Code, file logdir.Parsed[T]) error
 	if file.Damaged() {
 		f := finding.At(code, file.Path)
 		f.Message = file.Err.Error()
-		l.finding(f)
+		l.findings.Report(f)
 	}
 	return file.Unread()
 }
 
 // loader reads a metadata log.
 type loader struct {
-	last        int64             // the last offset to replay
-	reach       int64             // the last offset that may belong to the moment; beyond last if a gap hides the times
-	assessor    logcheck.Assessor // nil leaves the findings unrated
-	moment      typed.Moment      // up to which the assessor's findings count
-	finding     func(finding.Finding)
+	last        int64        // the last offset to replay
+	reach       int64        // the last offset that may belong to the moment; beyond last if a gap hides the times
+	moment      typed.Moment // that ReadAt was asked for
+	findings    topiclog.Findings
 	result      *Result
 	view        *logdir.View
 	startupOnly bool // read only what a starting node replays, and skip older checkpoints and batches

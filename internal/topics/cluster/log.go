@@ -48,11 +48,11 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	p.first, p.epoch = -1, -1
 	p.state.report = func(f finding.Finding) {
 		p.flushGap()
-		p.finding(f)
+		p.findings.Report(f)
 	}
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.reach, Visitor: topiclog.Visitor{
 		File: func(e logdir.Entry) { p.log, p.readTo = e, 0 }, Batch: p.batch,
-		Finding: func(f finding.Finding) {
+		Findings: p.findings.Via(func(f finding.Finding) {
 			if f.Code == finding.MetadataGap { // the replay finds gaps itself, because it knows which checkpoints are intact
 				return
 			}
@@ -64,8 +64,8 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 				p.gap = nil
 			}
 			p.flushGap()
-			p.finding(f)
-		},
+			p.findings.Report(f)
+		}),
 		Record: func(r *topiclog.Record) {
 			if r.Offset < p.from {
 				return
@@ -74,7 +74,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 			p.state.record(p.log.Path, r)
 		},
 		Control: p.control,
-	}.Assessed(p.assessor, p.moment)}
+	}}
 	if p.startupOnly { // like a starting node, skip the batches that the checkpoint covers
 		reader.From = p.from
 	}
@@ -113,7 +113,7 @@ func (p *logReplay) reportGapAtMoment() {
 		end = base
 	}
 	firstNeeded := max(end, p.from)
-	if p.assessor == nil || p.readTo < p.log.Size || firstNeeded > p.reach {
+	if !p.findings.AreAssessed() || p.readTo < p.log.Size || firstNeeded > p.reach {
 		return
 	}
 	if next := p.view.Loaded().NextBaseOffset(base); next > firstNeeded {
@@ -178,7 +178,7 @@ func (p *logReplay) checkEpoch(b *recordbatch.Batch) {
 	p.rise = nil
 	if e < p.epoch && rise != nil && e >= rise.before && !p.isCheckpointed(p.epochs[len(p.epochs)-1]) {
 		rise.batch.Message = fmt.Sprintf("leader epoch %d is followed by %d", p.epoch, e)
-		p.finding(rise.batch)
+		p.findings.Report(rise.batch)
 		p.epochs = p.epochs[:len(p.epochs)-1]
 		p.epoch = rise.before
 	}
@@ -186,7 +186,7 @@ func (p *logReplay) checkEpoch(b *recordbatch.Batch) {
 	case e < p.epoch:
 		f := p.at(finding.EpochDecreased, b)
 		f.Message = fmt.Sprintf("leader epoch %d follows %d", e, p.epoch)
-		p.finding(f)
+		p.findings.Report(f)
 	case e > p.epoch:
 		p.rise = &epochRise{batch: p.at(finding.EpochDecreased, b), before: p.epoch}
 		p.epochs = append(p.epochs, epochStart{e, b.BaseOffset()})
@@ -220,7 +220,7 @@ func (p *logReplay) reportGap(file string, position, from, to int64) {
 
 func (p *logReplay) flushGap() {
 	if p.gap != nil {
-		p.finding(*p.gap)
+		p.findings.Report(*p.gap)
 		p.gap = nil
 	}
 }
@@ -243,7 +243,7 @@ func (p *logReplay) checkCheckpointEpochs(checkpoints []Checkpoint) {
 			f := finding.At(finding.KRaftCheckpointMalformed, c.File)
 			f.Offset = at
 			f.Message = fmt.Sprintf("epoch %d, the log has %d at offset %d", c.Epoch, epoch, at)
-			p.finding(f)
+			p.findings.Report(f)
 		}
 	}
 }

@@ -20,7 +20,7 @@ var ErrTooEarly = errors.New("the metadata log begins after that moment")
 // ReadAt replays the KRaft metadata log in target up to an offset or a time, and calls finding for the damage and the
 // losses, as assessed by a. If the log is missing because the broker uses ZooKeeper, the error says so.
 func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, a logcheck.Assessor, finding func(finding.Finding)) (*Result, error) {
-	l := &loader{last: at.Offset, reach: at.Offset, assessor: a, moment: at, finding: finding}
+	l := &loader{last: at.Offset, reach: at.Offset, moment: at, findings: topiclog.Assessed(a, finding).Until(at)}
 	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
 	switch {
 	// Only with ZooKeeper does meta.properties have a broker.id. With KRaft it has a node.id.
@@ -62,7 +62,7 @@ func (l *loader) endAtTime(ctx context.Context, source *topiclog.Source) error {
 // checkRetention returns ErrTooEarly if the replay needs offsets that the node has deleted because a later checkpoint covers
 // them. That is no damage. from is the first offset to replay, and next the oldest intact checkpoint after the moment, or nil.
 func (l *loader) checkRetention(source *topiclog.Source, from int64, next *Checkpoint) error {
-	if l.assessor == nil || next == nil || len(source.Logs) == 0 || from > l.reach {
+	if !l.findings.AreAssessed() || next == nil || len(source.Logs) == 0 || from > l.reach {
 		return nil
 	}
 	if logStart := source.Logs[0].ParsedName.BaseOffset; from < logStart && logStart <= next.EndOffset {

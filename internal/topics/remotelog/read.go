@@ -47,8 +47,8 @@ func Read(ctx context.Context, p *logdir.Partition) *Replica {
 	r := &Replica{path: p.Path, partitions: map[Key]*uploads{}, hasBeginning: p.FirstBase() == 0, hasRest: true}
 	next := p.FirstBase()
 	visitor := topiclog.Visitor{
-		Record:  r.apply,
-		Finding: func(finding.Finding) { r.hasRest = false },
+		Record:   r.apply,
+		Findings: topiclog.Unrated(func(finding.Finding) { r.hasRest = false }),
 		Batch: func(b *recordbatch.Batch) {
 			// A placeholder ends the records that a repair has given up. The brokers don't know those uploads either.
 			if b.BaseOffset() != next && !logcheck.IsPlaceholder(b) {

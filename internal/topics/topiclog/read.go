@@ -3,13 +3,13 @@ package topiclog
 import (
 	"context"
 	"errors"
+	"iter"
 	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -28,27 +28,19 @@ type Visitor struct {
 	Batch   func(b *recordbatch.Batch) // called for the batches that are in place
 	Record  func(r *Record)
 	Control func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control)
-	Finding func(f finding.Finding)
 	End     func() // called at the end of each partition's log; only by Replay
 	// Has is asked before each partition's log; only by Replay. If it returns true, the log is left out.
 	Has func(log *Log) bool
 	// Undecoded sees each record before it is decoded. If it returns true, it has taken the record, and Record isn't called.
 	Undecoded func(t topics.Topic, b *recordbatch.Batch, r *recordbatch.Record) (taken bool)
 
-	assessor logcheck.Assessor // see Assessed
-	moment   typed.Moment
+	Findings Findings
 }
 
-// Assessed returns a visitor that gets the verdict of sanity-check about the logs up to a moment: its findings are rated, and
-// include the offsets that are missing. Damage and losses after that moment are left out. a may be nil.
-func (v Visitor) Assessed(a logcheck.Assessor, until typed.Moment) Visitor {
-	v.assessor, v.moment = a, until
-	return v
-}
-
-// reachesMoment reports whether no later batch can belong to the state at the visitor's moment.
+// reachesMoment reports whether no later batch can belong to the state at the moment up to which the findings count.
 func (v *Visitor) reachesMoment(b *recordbatch.Batch) bool {
-	return v.assessor != nil && (b.LastOffset() >= v.moment.Offset || b.MaxTimestamp > v.moment.Time)
+	until := v.Findings.until
+	return v.Findings.AreAssessed() && (b.LastOffset() >= until.Offset || b.MaxTimestamp > until.Time)
 }
 
 // All is the value of Last to read everything.
@@ -91,14 +83,9 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 	}
 	// If a single offset is wanted, OnlyFrom lets the scan stop after the batch that has it. An assessor has to see the
 	// end of the log instead, in case no batch has it.
-	options := logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last && r.assessor == nil, Begin: begin}
-	mayBeCompacted := func() bool { return r.Topic != topics.ClusterMetadata }
-	scan := logcheck.Scan
-	if r.assessor != nil {
-		scan = r.assessor.Scan
-	}
+	options := logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last && !r.Findings.AreAssessed(), Begin: begin}
 	hasReachedMoment := false
-	for step, err := range scan(ctx, v, options, mayBeCompacted) {
+	for step, err := range r.scan(ctx, v, options) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -111,9 +98,9 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 		switch f := step.Finding; {
 		case f == nil:
 		case step.Damaged && hasReachedMoment:
-		case f.Code.IsLack() && (hasReachedMoment || f.Offset > r.moment.Offset):
+		case f.Code.IsLack() && (hasReachedMoment || f.Offset > r.Findings.until.Offset):
 		case step.Damaged || isSegment: // Kafka doesn't use the offsets in a KRaft snapshot, so they can't be wrong
-			r.finding(*f)
+			r.Findings.Report(*f)
 		}
 		b := step.Batch
 		if b == nil || !b.Valid() {
@@ -137,11 +124,18 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 	return errors.Join(errs...)
 }
 
+func (r *Reader) scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions) iter.Seq2[logcheck.Step, error] {
+	if r.Findings.AreAssessed() {
+		return r.Findings.assessor.Scan(ctx, v, o)
+	}
+	return logcheck.Scan(ctx, v, o, func() bool { return r.Topic != topics.ClusterMetadata })
+}
+
 // logsToScan returns the logs that begin no later than r.Last. If there are none, an assessor still gets the first one,
 // because the wanted offsets may be lost before it. isBeforeLogs then says that its content doesn't count.
 func (r *Reader) logsToScan(all []logdir.Entry) (logs []logdir.Entry, isBeforeLogs bool) {
 	logs = slices.DeleteFunc(slices.Clone(all), func(e logdir.Entry) bool { return e.ParsedName.BaseOffset > r.Last })
-	if len(logs) == 0 && len(all) > 0 && r.assessor != nil {
+	if len(logs) == 0 && len(all) > 0 && r.Findings.AreAssessed() {
 		return all[:1], true
 	}
 	return logs, false
@@ -175,7 +169,7 @@ func (r *Reader) misplaced(file string, step *logcheck.Step) {
 func (r *Reader) records(file string, b *recordbatch.Batch) {
 	for record, err := range r.decoder.Records(b) {
 		if err != nil {
-			r.finding(finding.FromRecords(file, b, err))
+			r.Findings.Report(finding.FromRecords(file, b, err))
 			return
 		}
 		switch {
@@ -184,7 +178,7 @@ func (r *Reader) records(file string, b *recordbatch.Batch) {
 		case b.IsControl():
 			c, err := recordbatch.ParseControl(record)
 			if err != nil {
-				r.finding(finding.FromRecords(file, b, err))
+				r.Findings.Report(finding.FromRecords(file, b, err))
 			} else if r.Control != nil {
 				r.Control(b, record, c)
 			}
@@ -200,14 +194,8 @@ func (r *Reader) data(file string, b *recordbatch.Batch, record *recordbatch.Rec
 	}
 	d := r.contents.Decode(r.Topic, record)
 	if d.Damaged() {
-		r.finding(d.Finding(file, b))
+		r.Findings.Report(d.Finding(file, b))
 	}
 	r.record = Record{Decoded: d, Timestamp: record.Timestamp, Batch: b}
 	r.Record(&r.record)
-}
-
-func (r *Reader) finding(f finding.Finding) {
-	if r.Finding != nil {
-		r.Finding(f)
-	}
 }

@@ -6,9 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/dirname"
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
@@ -105,7 +105,7 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 }
 
 func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
-	s := Source{Name: nameOf(p.Path), Path: p.Path, Partition: -1}
+	s := Source{Name: dirname.Of(p.Path), Path: p.Path, Partition: -1}
 	if topics.ForDirectory(s.Name) != topic {
 		return s, &OtherTopicError{p.Path, "partition", topic}
 	}
@@ -117,7 +117,7 @@ func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
 }
 
 func fileSource(e logdir.Entry, topic topics.Topic) (Source, error) {
-	s := Source{Name: nameOf(filepath.Dir(e.Path)), Path: e.Path, Partition: -1, partition: e.Partition(), isSingleFile: true}
+	s := Source{Name: dirname.Above(e.Path), Path: e.Path, Partition: -1, partition: e.Partition(), isSingleFile: true}
 	if dir, ok := logdir.ParsePartitionDir(s.Name); ok {
 		s.Partition = dir.Partition
 	}
@@ -130,12 +130,4 @@ func fileSource(e logdir.Entry, topic topics.Topic) (Source, error) {
 		return s, &OtherTopicError{e.Path, "log", topic}
 	}
 	return s, nil
-}
-
-// nameOf returns the last element of a directory's path, also for ".".
-func nameOf(dir string) string {
-	if path, err := filepath.Abs(dir); err == nil {
-		return filepath.Base(path)
-	}
-	return filepath.Base(dir)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // Producers has what the coordinators last stored, by producer id.
@@ -28,7 +29,7 @@ func ReadProducers(ctx context.Context, dirs []*logdir.Dir, clusterID string) Pr
 // read adds the states in the targets, unless a producer already has a later one.
 func (all Producers) read(ctx context.Context, targets ...*logdir.Target) (intact bool) {
 	intact = true
-	result, err := Load(ctx, targets, typed.Newest, nil, func(f finding.Finding) { intact = intact && f.Severity != finding.Error })
+	result, err := Load(ctx, targets, typed.Newest, topiclog.Unrated(func(f finding.Finding) { intact = intact && f.Severity != finding.Error }))
 	for i := range result.States {
 		s := &result.States[i]
 		if known := all[s.ProducerID]; known == nil || s.LastUpdate > known.LastUpdate {

@@ -9,8 +9,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
@@ -68,17 +66,17 @@ type Result struct {
 }
 
 // Load reads the transactional ids up to the offset or time in at. The targets are log directories, or partitions
-// or logs of __transaction_state. It calls report for damage, as assessed by a unless that is nil. If something can't be
-// read, it returns the rest together with the error.
-func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, a logcheck.Assessor, report func(finding.Finding)) (*Result, error) {
+// or logs of __transaction_state. If something can't be read, it returns
+// the rest together with the error.
+func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, to topiclog.Findings) (*Result, error) {
 	logs, err := topiclog.Logs(ctx, targets, topics.TransactionState)
 	logs = slices.DeleteFunc(logs, func(l topiclog.Log) bool { return len(l.Source.Logs) == 0 })
 	var result *Result
-	begin := func(report func(finding.Finding)) topiclog.Visitor {
+	begin := func(to topiclog.Findings) topiclog.Visitor {
 		result = &Result{}
-		return visitorOf(result, logs, at, report).Assessed(a, at)
+		return visitorOf(result, logs, at, to)
 	}
-	done, readErr := topiclog.ReplayBest(ctx, logs, at.Offset, begin, report)
+	done, readErr := topiclog.ReplayBest(ctx, logs, at.Offset, begin, to.Until(at))
 	if errors.Is(readErr, topiclog.ErrManyPartitions) { // an offset was given, but it only has a meaning in one partition
 		return nil, readErr
 	}
@@ -88,12 +86,12 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, a logc
 }
 
 // visitorOf returns what adds the states in some logs to a result, up to a moment.
-func visitorOf(result *Result, logs []topiclog.Log, at typed.Moment, report func(finding.Finding)) topiclog.Visitor {
+func visitorOf(result *Result, logs []topiclog.Log, at typed.Moment, to topiclog.Findings) topiclog.Visitor {
 	states := map[string]State{} // of one partition
 	logIndex := 0
 	hasStopped := false // a coordinator ignores the rest of a partition after a record that it can't decode
 	return topiclog.Visitor{
-		Finding: report,
+		Findings: to,
 		Record: func(r *topiclog.Record) {
 			switch {
 			case r.Timestamp > at.Time: // after the requested time

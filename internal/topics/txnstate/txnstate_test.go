@@ -25,7 +25,7 @@ type listing struct {
 
 func load(t *testing.T, path string, last int64) *txnstate.Result {
 	t.Helper()
-	result, err := txnstate.Load(t.Context(), storetest.Open(t, path).Targets(), typed.Moment{Offset: last, Time: typed.Newest.Time}, nil, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := txnstate.Load(t.Context(), storetest.Open(t, path).Targets(), typed.Moment{Offset: last, Time: typed.Newest.Time}, topiclog.Unrated(func(f finding.Finding) { t.Errorf("%+v", f) }))
 	if err != nil || result.Skipped > 0 {
 		t.Fatalf("%v, %d skipped", err, result.Skipped)
 	}
@@ -120,7 +120,7 @@ func TestALoadEndsAtADamagedRecord(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "00000000000000000000.log"), log, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		result, err := txnstate.Load(t.Context(), storetest.Open(t, dir).Targets(), typed.Newest, nil, func(finding.Finding) {})
+		result, err := txnstate.Load(t.Context(), storetest.Open(t, dir).Targets(), typed.Newest, topiclog.Findings{})
 		var got []string
 		for _, s := range result.States {
 			got = append(got, s.ID)

@@ -9,12 +9,12 @@ import (
 )
 
 // IsHarmless reports whether a fault is in an index, and costs at most a slower startup.
-func (f Fault) IsHarmless() bool { return OfIndex(f.Lead()) && stakeOf(f.Lead()) == nothing }
+func (f Fault) IsHarmless() bool {
+	return OfIndex(f.Lead()) && stakeOf(f.Lead()) == effect.StakeNothing
+}
 
 // BriefEffect returns the worst part of the fault's effect, or "" if its title says enough.
-func (f Fault) BriefEffect() string { return effect.ReadersOf(f.Lead().File).Reword(f.worstEffect()) }
-
-func (f Fault) worstEffect() string {
+func (f Fault) BriefEffect() string {
 	// Damaged bytes that the next startup leaves in the log do harm now, and only then at a later recovery.
 	i := slices.IndexFunc(f, func(f *finding.Finding) bool { return f.Internal.EscapesRecovery })
 	lead := f[max(i, 0)]
@@ -23,7 +23,7 @@ func (f Fault) worstEffect() string {
 	case deleted > 0 && !lead.Internal.EscapesRecovery:
 		return "recovery would delete " + text.Count(deleted, "intact record") + " too"
 	case len(lead.Detail.Harms) > 0:
-		return "effect: " + lead.Detail.Harms[0].Label()
+		return "effect: " + lead.Detail.Harms[0].Label(lead.Readers())
 	case deleted > 0:
 		return lead.Broker
 	case lead.Internal.EscapesRecovery, lead.Detail.BeforeLogStart && lead.Code.IsUnreadable():
@@ -34,7 +34,7 @@ func (f Fault) worstEffect() string {
 		return "recovery cuts it off"
 	}
 	// For a file such as a checkpoint, no field says how bad its effect is.
-	isOfOtherFile := stakeOf(lead) == otherFiles || stakeOf(lead) == startup
+	isOfOtherFile := stakeOf(lead) == effect.StakeUnclear || stakeOf(lead) == effect.StakeStartup
 	if isOfOtherFile && !lead.Code.Unchecked() && lead.Broker != "" {
 		return "effect: " + lead.Broker
 	}

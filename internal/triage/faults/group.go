@@ -44,7 +44,7 @@ type scope struct {
 
 // Group returns the faults, the most harmful one first. It needs all findings of a partition at once.
 func Group(findings []*finding.Finding) (all []Fault) {
-	for _, related := range groupBy(findings, func(f *finding.Finding) scope { return scope{filepath.Dir(f.File), f.Detail.Baseline} }) {
+	for _, related := range groupBy(findings, func(f *finding.Finding) scope { return scope{f.Dir(), f.Detail.Baseline} }) {
 		all = append(all, groupInPartition(related)...)
 	}
 	for _, fault := range all {

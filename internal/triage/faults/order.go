@@ -1,7 +1,7 @@
 package faults
 
-// This file has the order of harm, which is that of the table of status. Lost records come before a failed startup, because only
-// they can't be undone. But the one fault that gives status its answer "no" comes first of all.
+// This file orders findings by what they put at stake, as the table of status orders its rows. But the one fault that gives status
+// its answer "no" comes first of all.
 
 import (
 	"cmp"
@@ -12,42 +12,21 @@ import (
 	"github.com/kafsck/kafsck/internal/order"
 )
 
-// stake is what a finding puts at risk. The worst comes first.
-type stake uint8
-
-const (
-	records    stake = iota // they are lost or unreadable, or a broker would delete them
-	startup                 // the broker, its log dir or the partition doesn't come up
-	otherFiles              // such as a checkpoint, or something that could not be checked
-	answers                 // a damaged index or snapshot misleads clients, or may do so
-	nothing                 // nobody reads the damaged part, or startup replaces the file
-)
-
-func stakeOf(f *finding.Finding) stake {
+func stakeOf(f *finding.Finding) effect.Stake {
 	class := f.Code.Class()
 	switch {
 	case f.Internal.MisleadsNobody, f.Detail.BeforeLogStart && recoveryDeletes(f) == 0:
-		return nothing
+		return effect.StakeNothing
 	case class.HarmsLog(), class == finding.BadContent, f.Detail.RecordsAtRisk:
-		return records
-	case stopsStartup(f):
-		return startup
+		return effect.StakeRecords
+	case f.StopsStartup():
+		return effect.StakeStartup
 	case class == finding.Derived && slices.Equal(f.Detail.Harms, []finding.Harm{finding.RecoveryAtStartup}):
-		return nothing
+		return effect.StakeNothing
 	case class == finding.Derived:
-		return answers
+		return effect.StakeAnswers
 	}
-	return otherFiles
-}
-
-// stopsStartup reports whether a check knows, without simulating all of startup, that it fails because of a finding.
-func stopsStartup(f *finding.Finding) bool {
-	switch f.Code {
-	case finding.FileName, finding.LoadFails, finding.MetaPropertiesConflict, finding.MetaPropertiesMalformed, finding.PartitionDuplicate:
-		return f.Severity == finding.Error
-	}
-	isMismatch := f.Code.Area() == finding.AreaStart && f.Code.StopsInLogDir()
-	return f.Does(finding.StartupFails) || f.Severity == finding.Error && (f.Internal.StopsStartup || isMismatch)
+	return effect.StakeUnclear
 }
 
 // recoveryDeletes returns the number of intact records that a broker's recovery would delete because of a finding, as far
@@ -76,7 +55,7 @@ func WorstFirst(a, b *finding.Finding) int {
 		order.TrueFirst(isUrgent(a), isUrgent(b)),
 		cmp.Compare(stakeOf(a), stakeOf(b)),
 	)
-	if byStake == 0 && stakeOf(a) >= answers {
+	if byStake == 0 && stakeOf(a) >= effect.StakeAnswers {
 		byStake = finding.CompareHarms(a, b)
 	}
 	return cmp.Or(byStake, cmp.Compare(b.Severity, a.Severity), cmp.Compare(missingIfStarted(b), missingIfStarted(a)))
@@ -85,8 +64,8 @@ func WorstFirst(a, b *finding.Finding) int {
 // putHeadlineFirst moves the first fault at which startup fails to the front of a sorted list. A broker reads meta.properties
 // before any other file. Without such a fault, it moves the first at which startup deletes intact records.
 func putHeadlineFirst(list []Fault) {
-	stopsAtOnce := func(f *finding.Finding) bool { return f.Code == finding.MetaPropertiesMalformed && stopsStartup(f) }
-	for _, isHeadline := range []func(*finding.Finding) bool{stopsAtOnce, stopsStartup, startupDeletesRecords} {
+	stopsAtOnce := func(f *finding.Finding) bool { return f.Code == finding.MetaPropertiesMalformed && f.StopsStartup() }
+	for _, isHeadline := range []func(*finding.Finding) bool{stopsAtOnce, (*finding.Finding).StopsStartup, startupDeletesRecords} {
 		if PutFirst(list, isHeadline) {
 			return
 		}
@@ -96,7 +75,7 @@ func putHeadlineFirst(list []Fault) {
 // startupDeletesRecords also holds if a command hasn't counted the records after damage in the metadata log, because a node
 // loads that log as after a crash.
 func startupDeletesRecords(f *finding.Finding) bool {
-	isInMetadata := effect.ReadersOf(f.File).AtDamage == effect.MetadataAtRisk
+	isInMetadata := f.Readers().AtDamage == effect.MetadataAtRisk
 	precedesIntactBatches := f.Code.IsUnreadable() && f.Detail.ContinueOffset != nil && !f.Detail.BeforeLogStart
 	return !f.Internal.EscapesRecovery && (recoveryDeletes(f) > 0 || isInMetadata && precedesIntactBatches)
 }

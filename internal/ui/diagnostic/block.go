@@ -9,7 +9,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
@@ -163,7 +162,7 @@ func messageOf(f *finding.Finding) string {
 }
 
 func (l Layout) description(f *finding.Finding) []string {
-	lines := slices.Concat(l.place("place", f), l.sentence("found", messageOf(f)), l.sentence("effect", f.Consequence()))
+	lines := slices.Concat(l.place("place", f), l.sentence("found", messageOf(f)), l.sentence("effect", f.Broker))
 	if resume := Resumption(f); resume != "" {
 		lines = append(lines, l.sentence("resume", resume)...)
 	}
@@ -178,7 +177,7 @@ func Resumption(f *finding.Finding) string {
 	}
 	intact := "the intact batches continue at offset " + text.Int(*next)
 	switch {
-	case !effect.ReadersOf(f.File).AreConsumers():
+	case !f.Readers().AreConsumers():
 		return intact
 	case f.Detail.BeforeLogStart: // a fetch from the next offset may fail as out of range
 		return "no consumer needs to skip this, because the log starts after it"
@@ -195,7 +194,7 @@ func Resumption(f *finding.Finding) string {
 // place names the file of a finding and the part of it. A path is never broken, so that it can be copied.
 func (l Layout) place(label string, f *finding.Finding) []string {
 	if followsIntactLog(f, l.byFile[f.File]) {
-		dir, log := text.Quote(filepath.Dir(f.File)), text.Quote(filepath.Base(f.File))
+		dir, log := text.Quote(f.Dir()), text.Quote(filepath.Base(f.File))
 		return l.field(label, []string{dir + ",", affectedOffsets(f) + ",", "after " + log})
 	}
 	path := text.Quote(finding.ShownPath(f))

@@ -1,8 +1,6 @@
 package diagnostic
 
 import (
-	"path/filepath"
-
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -38,15 +36,16 @@ func effectKindOf(f *finding.Finding) effectKind {
 	}
 	kind.outcome = outcomeOf(f)
 	if kind.outcome == noOutcome {
-		kind.line = f.Consequence()
+		kind.line = f.Broker
 	}
 	return kind
 }
 
 func outcomeOf(f *finding.Finding) outcome {
+	partition, _ := logdir.PartitionOf(f)
 	losesBatches := f.Detail.LostBatches != nil && *f.Detail.LostBatches > 0
 	switch {
-	case losesBatches && partitionOf(f).Marker.IsDeleteOrStray():
+	case losesBatches && partition.Marker.IsDeleteOrStray():
 		return deletesUnservedRecords
 	case losesBatches:
 		return deletesRecords
@@ -60,10 +59,4 @@ func outcomeOf(f *finding.Finding) outcome {
 		return revivesRecords
 	}
 	return noOutcome
-}
-
-// partitionOf parses the name of the directory that has the file of a finding.
-func partitionOf(f *finding.Finding) logdir.PartitionDir {
-	dir, _ := logdir.ParsePartitionDir(filepath.Base(filepath.Dir(f.File)))
-	return dir
 }

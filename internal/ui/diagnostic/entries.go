@@ -161,9 +161,8 @@ func (l Layout) leftOut(list []faults.Fault) []string {
 
 // placeOf returns the partition of a finding, or the name of its file if that is outside the partitions.
 func placeOf(f *finding.Finding) string {
-	dir := filepath.Base(logdir.Parent(f.File))
-	if _, isPartition := logdir.ParsePartitionDir(dir); isPartition {
-		return dir
+	if _, isPartition := logdir.PartitionOf(f); isPartition {
+		return f.DirName
 	}
 	return filepath.Base(f.File)
 }

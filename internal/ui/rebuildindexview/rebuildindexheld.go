@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage/faults"
@@ -52,7 +51,7 @@ func (f neededFile) row() string {
 	if f.isWritten || f.fault == nil || len(f.fault.Detail.Harms) == 0 {
 		return row
 	}
-	return row + ": " + effect.ReadersOf(f.path).Reword(f.fault.Detail.Harms[0].Label())
+	return row + ": " + f.fault.Detail.Harms[0].Label(f.fault.Readers())
 }
 
 func (f neededFile) isHarmless() bool {

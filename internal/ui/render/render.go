@@ -80,7 +80,7 @@ func sentence(f *finding.Finding) string {
 		s = at + ": " + s
 	}
 	if f.Broker != "" { // what a broker does about the problem
-		s += "; effect: " + f.Consequence()
+		s += "; effect: " + f.Broker
 	}
 	return text.Quote(s)
 }

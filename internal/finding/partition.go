@@ -1,0 +1,29 @@
+package finding
+
+// A finding gets the name of its directory when it is made, and every rule about its partition reads that field. So the rules
+// give the same answer for orders-0, for orders-0/ and for ".".
+
+import (
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/finding/effect"
+	"github.com/kafsck/kafsck/internal/text/dirname"
+)
+
+// SetFile makes the finding one about a file on this machine.
+func (f *Finding) SetFile(path string) {
+	f.File = path
+	f.DirName = dirname.Above(path)
+}
+
+// SetStoredFile is SetFile for a path that has nothing to do with the working directory, such as one in a bundle.
+func (f *Finding) SetStoredFile(path string) {
+	f.File = path
+	f.DirName = filepath.Base(f.Dir())
+}
+
+// Dir returns the shortest path of the directory that has the finding's file.
+func (f *Finding) Dir() string { return filepath.Join(f.File, "..") }
+
+// Readers returns those who read the log of the finding's partition.
+func (f *Finding) Readers() effect.Readers { return effect.ReadersOf(f.DirName) }
