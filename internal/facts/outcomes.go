@@ -163,7 +163,7 @@ func (s *Report) findCompletions(ctx context.Context, cluster string, all []*Unf
 	for _, t := range all {
 		lookups = append(lookups, t.lookup)
 	}
-	completions := txnstate.ReadCompletions(ctx, s.store.Dirs(), cluster, lookups)
+	completions := txnstate.ReadCompletions(ctx, s.store.CoordinatorLogs(cluster), lookups)
 	for _, t := range all {
 		if completion, found := completions[t.lookup]; found {
 			t.Completion = &completion

@@ -62,7 +62,7 @@ func TestAPromiseCoversOnlyWhatWasChecked(t *testing.T) {
 func TestWhenStartupLosesNoFurtherRecords(t *testing.T) {
 	const limit = ", for the selected partitions (not checked: 2 other partitions)"
 	const certain = "Startup would lose no further records" + limit
-	const conditional = "If this is the only broker, startup would lose no further records" + limit
+	const conditional = "If there are no other brokers, startup would lose no further records" + limit
 	gone := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost, StartupLosesNoMore: true}))
 	unseen := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Unseen, StartupLosesNoMore: true}))
 	for name, c := range map[string]struct {

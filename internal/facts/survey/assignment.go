@@ -46,8 +46,5 @@ func (c *Cluster) hasBackupOf(name logdir.PartitionDir) bool {
 		}
 		return t.Partition != nil && t.Partition.ParsedName.String() == name.String()
 	}
-	return slices.ContainsFunc(c.From, func(path string) bool {
-		targets, _ := c.Store.OpenFlagPath(path) // addFrom reports the error
-		return slices.ContainsFunc(targets, hasPartition)
-	})
+	return slices.ContainsFunc(c.openFrom(c.Store), hasPartition)
 }

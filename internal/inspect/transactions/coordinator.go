@@ -17,17 +17,9 @@ type Coordinator struct {
 	isBehind bool
 }
 
-// coordinators has the state of each producer, by cluster id and producer id. A cluster's __transaction_state is only
-// replayed once a partition has an open transaction.
-type coordinators map[string]txnstate.Producers
-
 // coordinatorOf returns nil if the given log dirs don't show the producer.
 func (s *source) coordinatorOf(ctx context.Context, t *Transaction) *Coordinator {
-	cluster := s.partition.LogDir().ClusterID()
-	if s.coordinators[cluster] == nil {
-		s.coordinators[cluster] = txnstate.ReadProducers(ctx, s.store.Dirs(), cluster)
-	}
-	state := s.coordinators[cluster][t.ProducerID]
+	state := s.coordinators.States(ctx, s.partition.LogDir().ClusterID())[t.ProducerID]
 	if state == nil {
 		return nil
 	}

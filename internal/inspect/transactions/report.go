@@ -1,6 +1,9 @@
 package transactions
 
-import "github.com/kafsck/kafsck/internal/repair/decision"
+import (
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+)
 
 // State is the outcome of a transaction.
 type State string
@@ -37,7 +40,7 @@ type Transaction struct {
 	// FromSnapshot is set if the transaction began before the start of the log. It is the path of the
 	// producer snapshot that lists the transaction.
 	FromSnapshot *string `json:"fromSnapshot"`
-	// Abort is the command that ends an open transaction, unless it was committed or still can be.
+	// Abort is the command that ends an open transaction, unless it was committed, still can be, or an unread log may show that.
 	Abort *string `json:"abort"`
 	// Decided is the proven outcome of a transaction that is only open because this replica lacks its marker, or else null.
 	Decided *State `json:"decided"`
@@ -52,6 +55,8 @@ type Transaction struct {
 	mayGetCommit bool
 	// isUnexamined means that its coordinator's log may show the outcome, but that kafsck only got a single log or a copy.
 	isUnexamined bool
+	// unread are the replicas of its coordinator's log that may show an outcome, if none is Decided.
+	unread survey.UnreadCopies
 	// nameInRepair is set if kafsck repair writes a marker once --commit or --abort names the transaction.
 	nameInRepair *decision.TransactionID
 }

@@ -31,11 +31,13 @@ func (q Partition) Conflict(r *survey.Replica, reason string) *decision.Decision
 func (q Partition) Disputed(r *survey.Replica) *decision.Decision {
 	keep := q.PreferChoice(r)
 	keep.Instruction = "keep them: " + keep.Instruction
-	return &decision.Decision{
+	d := &decision.Decision{
 		Kind: decision.Conflict, Path: r.Path, RecordsAtStake: r.Diverged().Count(), Situation: q.Seen.DisputedText(r), Copies: decision.CopyStates(q.Seen),
 		ShortAdvice: "decide about records that the last leader lacks", Advice: "keep them, because they were committed and no other records have their offsets",
-		Choices: []advice.Step{keep, q.acceptLoss("accept their loss")}, Recommended: keep, AnswerFlags: PreferFlags(r),
+		Choices: []advice.Step{keep}, Recommended: keep, AnswerFlags: PreferFlags(r),
 	}
+	q.offerLoss(d, "accept their loss")
+	return d
 }
 
 // Unconfirmed returns the decision about the unconfirmed records of a new log. changed are all logs that the repair
@@ -50,13 +52,15 @@ func (q Partition) Unconfirmed(l *rewrite.Log, changed []*rewrite.Log, loss *dec
 		reason := fmt.Sprintf("%s. This loses %s, so first make sure that no other replica or backup has those records", take.Instruction, rewrite.Losses(changed...))
 		take = q.Commands.Apply(reason+loss.SurplusCaution, PreferFlags(source).With(loss.AnswerFlags...)...)
 	}
-	return &decision.Decision{
+	d := &decision.Decision{
 		Kind: decision.Conflict, Path: l.Replica.Path, RecordsAtStake: unconfirmed.Count(), Copies: decision.CopyStates(q.Seen), ShortAdvice: "decide what to keep: a later leader's records are gone",
 		Situation: fmt.Sprintf("only %s has %s, and it wasn't in sync. A later leader may have written other records at these offsets, and no copy has those records",
 			source.Title(), unconfirmed),
 		Advice:  "first look up in the brokers' server.log at which offset the later leader began, because no file here shows that. From that offset on, these records may be outdated",
-		Choices: []advice.Step{take, q.fromBackup(), q.acceptLoss(leaveEmptyText(source, unconfirmed))},
+		Choices: []advice.Step{take, q.fromBackup()},
 	}
+	q.offerLoss(d, leaveEmptyText(source, unconfirmed))
+	return d
 }
 
 // leaveEmptyText says what becomes of a copy whose unconfirmed records the operator doesn't take.
@@ -94,7 +98,7 @@ func (q Partition) ProbablyLost(r *survey.Replica) *decision.Decision {
 			d.Advice = take.Instruction
 		}
 	}
-	d.Choices = append(d.Choices, q.acceptLoss("leave these keys out, as this replica does now"))
+	q.offerLoss(d, "leave these keys out, as this replica does now")
 	q.recommendRenamingFirst(d)
 	return d
 }
@@ -174,9 +178,7 @@ func (q Partition) offerToKeepOne(d *decision.Decision) {
 	if q.Seen.Compacted() {
 		reason += ". Keys may lose their latest values, and deleted keys may come back"
 	}
-	reason += q.remoteCaution()
-	repair := q.Commands.ApplyAlone(q.Seen.Name.String(), slices.Concat(q.acceptFlags(), PreferFlags(kept)))
-	d.Choices = append(d.Choices, advice.Change(reason, advice.MoveApart(moved...)...).Then(repair))
+	q.offerLossOfOthers(d, reason, kept, moved)
 }
 
 // replicaToKeep returns the local replica that the operator prefers, or else the one that covers the

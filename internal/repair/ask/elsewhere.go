@@ -95,7 +95,7 @@ func (q Partition) SpareElsewhere(lost offsets.Spans) *decision.Decision {
 		if has := r.Spare.Intersect(offsets.Union(lost...)); has != nil {
 			d := q.RepairElsewhere(r, has)
 			d.Situation = fmt.Sprintf("only an unused copy on %s has %s of %s", r.Title(), has, q.Seen.Name)
-			d.Choices = append(d.Choices, q.acceptLoss("accept their loss"))
+			q.offerLoss(d, "accept their loss")
 			return d
 		}
 	}

@@ -51,19 +51,20 @@ func (q Partition) MisnamedLogs(changed []*rewrite.Log, lost offsets.Spans) *dec
 // restoreFirst returns the decision that recommends restoring the first of the logs.
 func (q Partition) restoreFirst(r *survey.Replica, logs []misnamedLog, lost offsets.Spans) *decision.Decision {
 	brief, restore := q.remedyForFirst(logs)
-	giveUp := q.acceptLoss("only if neither that file nor a backup has the records, accept their loss")
-	return &decision.Decision{
+	d := &decision.Decision{
 		Kind:           decision.Lost,
 		Path:           r.Path,
 		RecordsAtStake: countOf(lost),
 		Copies:         decision.CopyStates(q.Seen),
 		MisnamedLog:    logs[0].Name,
 		Situation:      fmt.Sprintf("no replica has %s, but they may be in %s, which a broker can't use as it is", lost, logs[0].Name),
-		Choices:        []advice.Step{restore, q.fromBackup(), giveUp},
+		Choices:        []advice.Step{restore, q.fromBackup()},
 		Advice:         brief + " first",
 		ShortAdvice:    brief,
 		Recommended:    restore,
 	}
+	q.offerLoss(d, "only if neither that file nor a backup has the records, accept their loss")
+	return d
 }
 
 // RecommendPossibleCopy replaces the recommendation of a decision about a loss, if a file may still have the records.
@@ -77,8 +78,7 @@ func (q Partition) RecommendPossibleCopy(d *decision.Decision) {
 	d.MisnamedLog = logs[0].Name
 	d.Advice = brief + " first"
 	d.ShortAdvice = brief
-	d.AdviceIsLastChoice = false
-	d.AnswerFlags = nil
+	d.ShowsLastChoice = false
 }
 
 // remedyForFirst says what to do with the first of the files, in a few words and as a step.

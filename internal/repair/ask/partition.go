@@ -7,7 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/order"
-	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/triage"
@@ -32,53 +31,6 @@ func PreferFlags(r *survey.Replica) advice.Command {
 func (q Partition) PreferChoice(r *survey.Replica) advice.Step {
 	return q.Commands.Apply("where the copies differ, use the records of "+r.Title(), PreferFlags(r)...)
 }
-
-func (q Partition) acceptFlags() advice.Command {
-	return advice.Run().Flag("--accept-loss", q.Seen.Name.String())
-}
-
-// acceptLoss returns the choice that repeats this repair with --accept-loss. Every such choice comes from here, so
-// that each says what happens to records in remote storage.
-func (q Partition) acceptLoss(reason string) advice.Step {
-	return q.Commands.Apply(reason+q.surplusCaution()+q.remoteCaution()+q.diskCaution(), q.acceptFlags()...)
-}
-
-// diskCaution returns a sentence, with the full stop before it, if a missing directory may be on a disk that no file
-// mentions. Otherwise it returns "".
-func (q Partition) diskCaution() string {
-	mayHaveBeenMoved := func(r *survey.Replica) bool {
-		return r.DirectoryMissing() && r.LogDir.Evidence.HasHistory() && r.LogDir.Evidence.MayHaveUnknownDisks()
-	}
-	if !slices.ContainsFunc(q.Seen.Local(), mayHaveBeenMoved) {
-		return ""
-	}
-	return ". If the broker has more log dirs, first check again with all of them"
-}
-
-// recommendLoss adds --accept-loss as the last choice of a decision, and recommends it. reason is the text of
-// the choice, which says when to take it, so the output doesn't repeat it as advice.
-func (q Partition) recommendLoss(d *decision.Decision, reason string) {
-	// Without a recommendation, the partition is also left out of the command that answers for many partitions.
-	if remote := q.remote(); remote.NeedsConsent() {
-		d.Choices = append(d.Choices, q.acceptLoss(reason))
-		switch {
-		case remote.ListsUploads:
-			d.Advice = "look for a backup first"
-		case remote.Tiered():
-			d.Advice = remoteFirst
-		default:
-			d.Advice = "first find out whether the topic is tiered"
-		}
-		return
-	}
-	d.Recommended, d.AnswerFlags = q.acceptLoss(reason), q.acceptFlags()
-	d.Choices, d.Advice = append(d.Choices, d.Recommended), reason
-	d.AdviceIsLastChoice = true
-	d.SurplusCaution = q.surplusCaution()
-}
-
-// lastResort is the text of the choice that gives up records of an offline partition.
-const lastResort = "only if no other replica or backup has the records, accept their loss"
 
 func (q Partition) fromBackup() advice.Step {
 	reason := "if you have a backup, restore the records from it, which loses nothing"

@@ -24,8 +24,9 @@ func (q Partition) RemoteStorage(r *survey.Replica, lost offsets.Spans) *decisio
 		Kind: decision.Unseen, Path: r.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen),
 		ShortAdvice: "get the records from remote storage",
 		Advice:      remoteFirst,
-		Choices:     []advice.Step{q.fromBackup(), q.acceptLoss("only if remote storage doesn't have the records, or nobody needs them, accept their loss")},
+		Choices:     []advice.Step{q.fromBackup()},
 	}
+	q.offerLoss(d, "only if remote storage doesn't have the records, or nobody needs them, accept their loss")
 	// Only offsets that are known to be lost can be in remote storage, and not those after a download.
 	switch hasKnownLoss := offsets.Union(lost...) != nil; {
 	case hasKnownLoss && remote.Listed(remote.AtStake()):
@@ -55,8 +56,8 @@ func (q Partition) OfferRemoteEpochs(d *decision.Decision) {
 	} else {
 		d.Choices = []advice.Step{
 			advice.Do("or add the log dirs of other brokers, because another replica or __remote_log_metadata has these epochs too"),
-			q.acceptLoss("only if remote storage has nothing of this partition that is needed, rebuild the file from the local segments"),
 		}
+		q.offerLoss(d, "only if remote storage has nothing of this partition that is needed, rebuild the file from the local segments")
 		d.Recommend(advice.ToRestore, q.fromBackup())
 	}
 	d.ShortAdvice = "restore the leader epochs of the remote offsets"

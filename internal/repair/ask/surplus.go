@@ -7,13 +7,15 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
 // RepeatedOffsets returns the decision about the surplus records of a replica. lost are the damaged offsets that the
 // same repair gives up.
-func (q Partition) RepeatedOffsets(r *survey.Replica, lost offsets.Spans) *decision.Decision {
+func (q Partition) RepeatedOffsets(l *rewrite.Log, lost offsets.Spans, elections *refetch.Elections) *decision.Decision {
+	r := l.Replica
 	surplus := r.Surplus
 	d := &decision.Decision{
 		Kind: decision.Repeated, Path: r.Path, RecordsAtStake: surplus.CountWith(lost),
@@ -29,7 +31,16 @@ func (q Partition) RepeatedOffsets(r *survey.Replica, lost offsets.Spans) *decis
 	if lost != nil {
 		choice += ", and accept the loss of " + lost.String()
 	}
-	q.recommendLoss(d, choice)
+	// Another copy may show which of the batches the cluster has kept.
+	switch unread := q.Seen.UnreadCopies(); {
+	case unread.OnOtherBrokers():
+		d.ShortAdvice = "compare it with the other replicas"
+		q.offerOtherReplicas(d, l, elections)
+	case unread.LogDirs:
+		q.offerOtherLogDirs(d, r)
+	default:
+		q.recommendLoss(d, choice)
+	}
 	return d
 }
 

@@ -66,6 +66,9 @@ type Decision struct {
 	Advice string
 	// AdviceIsLastChoice means that Advice only repeats the last choice, so the text output omits it.
 	AdviceIsLastChoice bool
+	// ShowsLastChoice means that the last choice gives up records that an unread copy may have. Status shows it below its next step,
+	// because that copy may be gone for good.
+	ShowsLastChoice bool
 	// AwaitsMetadata means that the partition may only look stray, because the metadata log is damaged. The
 	// advice is then to restore that log first, and to leave the partition alone.
 	AwaitsMetadata bool
@@ -269,7 +272,7 @@ type OpenTransaction struct {
 	// Evidence names where the outcome can be seen, if CommittedElsewhere or AbortedByCoordinator is set.
 	Evidence string
 	// AtLostEnd means that all that followed is lost, here or in its coordinator's log. An abort is then the same as losing this
-	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if nobody knows better.
+	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if no log knows better.
 	AtLostEnd bool
 	// CommittedElsewhere means that its coordinator or another partition shows a commit, so kafsck recommends the commit instead.
 	CommittedElsewhere bool
@@ -281,6 +284,9 @@ type OpenTransaction struct {
 	MayStillCommit bool
 	// Lost are the offsets that the repair of its partition gives up.
 	Lost offsets.Spans
+	// Unread are the coordinators' logs that may prove an outcome in its partition. One repair ends all transactions of a log, so
+	// they all wait for these.
+	Unread survey.UnreadCopies
 }
 
 // IsUnknown reports whether no other log shows the outcome.
@@ -289,8 +295,16 @@ func (t *OpenTransaction) IsUnknown() bool { return !t.CommittedElsewhere && !t.
 // IsProven reports whether other logs prove the outcome.
 func (t *OpenTransaction) IsProven() bool { return !t.IsUnknown() && !t.IsSuggestion }
 
+// IsRecommended reports whether the suggested repair gives the transaction an outcome.
+func (t *OpenTransaction) IsRecommended() bool { return t.AtLostEnd && !t.Unread.Any() }
+
 // IsAtLostEnd reports whether the decision is about a transaction that is AtLostEnd.
 func (d *Decision) IsAtLostEnd() bool { return d.Transaction != nil && d.Transaction.AtLostEnd }
+
+// HasRecommendedOutcome reports whether the decision is about a transaction that the suggested repair ends.
+func (d *Decision) HasRecommendedOutcome() bool {
+	return d.Transaction != nil && d.Transaction.IsRecommended()
+}
 
 // TransactionID names a transaction by its partition and its first offset.
 type TransactionID struct {

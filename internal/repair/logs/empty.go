@@ -19,11 +19,7 @@ import (
 // accepted, it plans to create the empty directories, as a broker would. If there are uploads, the log continues them.
 func (pl *planner) planVanished() {
 	remote := pl.terms.Remote
-	// --fill gives up the partitions of a new disk, except those that the --leaders file from a running cluster lists,
-	// and those that may have remote records or a copy. Such a partition is only given up if --accept-loss names it.
-	needsName := pl.seen.InCurrentLeadersFile || remote.NeedsConsent() || len(pl.seen.PossibleCopies) > 0
-	givenUpWithDisk := pl.in.Cluster.Fills(pl.seen.Local()[0].LogDir.Path) && !needsName
-	if !pl.terms.LossAccepted && !givenUpWithDisk {
+	if !pl.terms.LossAccepted { // --fill isn't enough, because status recommends it for a disk that may only be unmounted
 		pl.work.Await(pl.partition, pl.ask.Vanished())
 		return
 	}

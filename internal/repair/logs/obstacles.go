@@ -94,6 +94,7 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 		return nil
 	}
 	first := changed[0]
+	unread := pl.seen.UnreadCopies()
 	leftNoBytes := outsideDamage(lost, pl.seen.Verdict.Copies) != nil
 	// Apart from giving up the lost offsets, the rewrite may restore records, or remove diverged or damaged ones.
 	fixesMore := slices.ContainsFunc(changed, func(l *rewrite.Log) bool { return l.NeedsRecords() || l.Replica.Damaged() })
@@ -102,9 +103,9 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 	switch d := cmp.Or(pl.ask.MisnamedLogs(changed, lost), pl.ask.SpareElsewhere(lost)); {
 	case d != nil:
 		return d
-	case !pl.seen.AllSeen():
+	case unread.OnOtherBrokers():
 		return pl.ask.UnseenReplica(first, lost, pl.in.Elections)
-	case leftNoBytes && first.Replica.LogDir != nil && first.Replica.LogDir.Evidence.DisksToAskFor() > 0:
+	case unread.LogDirs:
 		return pl.ask.UnseenDisk(first, lost)
 	case pl.terms.Remote.AtStake() != nil:
 		return pl.ask.RemoteStorage(first.Replica, lost)

@@ -28,7 +28,7 @@ type Inputs struct {
 	Answers      Answers
 	Cluster      *survey.Cluster
 	Elections    *refetch.Elections
-	Coordinators *ask.Coordinators
+	Coordinators *survey.Coordinators
 	Commands     suggest.Commands
 	// FullDirs are the log dirs with too little free space for startup.
 	FullDirs []*facts.LogDir

@@ -14,7 +14,7 @@ func (pl *planner) unacceptedSurplus(changed []*rewrite.Log) *decision.Decision 
 	for _, l := range changed {
 		overruled := pl.seen.Preferred != nil && pl.seen.Preferred != l.Replica
 		if l.Replica.Surplus.OutlastsStartup && !overruled {
-			return pl.ask.RepeatedOffsets(l.Replica, rewrite.Losses(changed...))
+			return pl.ask.RepeatedOffsets(l, rewrite.Losses(changed...), pl.in.Elections)
 		}
 	}
 	return nil

@@ -81,7 +81,7 @@ func storeWith(t *testing.T, log []storedState) *store.Store {
 // completionIn describes what a coordinator's log shows about an open transaction, or returns "".
 func completionIn(t *testing.T, log []storedState, open txnstate.Open) string {
 	t.Helper()
-	completion, found := txnstate.ReadCompletions(t.Context(), storeWith(t, log).Dirs(), clusterID, []txnstate.Open{open})[open]
+	completion, found := txnstate.ReadCompletions(t.Context(), storeWith(t, log).CoordinatorLogs(clusterID), []txnstate.Open{open})[open]
 	outcome := "abort"
 	if completion.Committed {
 		outcome = "commit"

@@ -12,10 +12,9 @@ import (
 // Producers has what the coordinators last stored, by producer id.
 type Producers map[int64]*State
 
-// ReadProducers replays __transaction_state in those log dirs that belong to a cluster, whose id is "" if it is unknown.
+// ReadProducers replays __transaction_state in some log dirs or partitions of one cluster.
 // It doesn't report damage or errors, so a producer may be missing, or its state may be outdated.
-func ReadProducers(ctx context.Context, dirs []*logdir.Dir, clusterID string) Producers {
-	targets := dirsOfCluster(dirs, clusterID)
+func ReadProducers(ctx context.Context, targets []*logdir.Target) Producers {
 	all := Producers{}
 	// Load only reads the replica that is furthest ahead. If that one is damaged, another may have a later state.
 	if intact := all.read(ctx, targets...); !intact && len(targets) > 1 {
@@ -37,13 +36,4 @@ func (all Producers) read(ctx context.Context, targets ...*logdir.Target) (intac
 		}
 	}
 	return intact && err == nil
-}
-
-func dirsOfCluster(dirs []*logdir.Dir, clusterID string) (targets []*logdir.Target) {
-	for _, d := range dirs {
-		if d.ClusterID() == clusterID {
-			targets = append(targets, &logdir.Target{Path: d.Path, LogDir: d})
-		}
-	}
-	return targets
 }

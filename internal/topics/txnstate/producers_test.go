@@ -49,7 +49,7 @@ func TestWhichReplicaHasTheStateOfAProducer(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		got := txnstate.ReadProducers(t.Context(), storetest.Open(t, paths...).Dirs(), clusterID)[7]
+		got := txnstate.ReadProducers(t.Context(), storetest.Open(t, paths...).CoordinatorLogs(clusterID))[7]
 		if got == nil || got.LastUpdate != c.lastUpdate {
 			t.Errorf("%s: got %+v", c.name, got)
 		}

@@ -129,7 +129,7 @@ func tabledTransactions(plan *repair.Plan, question *advice.Question) (all []*de
 		}
 	}
 	// With a question, no command at the end of the screen answers them.
-	isAnsweredBelow := question == nil && slices.ContainsFunc(all, (*decision.Decision).IsAtLostEnd)
+	isAnsweredBelow := question == nil && slices.ContainsFunc(all, (*decision.Decision).HasRecommendedOutcome)
 	if len(all) == 1 && !isAnsweredBelow {
 		return nil
 	}
@@ -167,7 +167,7 @@ func (v planView) transactionTable(decisions []*decision.Decision) {
 	if !slices.ContainsFunc(decisions, func(d *decision.Decision) bool { return d.Transaction.Lost != nil }) {
 		markers = "which no coordinator will end correctly"
 	}
-	isUnanswered := func(d *decision.Decision) bool { return !d.IsAtLostEnd() }
+	isUnanswered := func(d *decision.Decision) bool { return !d.HasRecommendedOutcome() }
 	switch {
 	case v.result.EndsTransactions && !slices.ContainsFunc(decisions, isUnanswered):
 		p.Fit("The repair ends %s, %s:", text.Count(len(rows), "transaction"), markers)
