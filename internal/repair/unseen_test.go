@@ -57,11 +57,12 @@ func TestAMissingDirectoryCannotBeMovedAway(t *testing.T) {
 	s.remove("0/t-0").plans(unseenReplica).offers(whoLeads, makeDigest, byHand, giveUp)
 }
 
-func TestSeveralZooKeeperBrokersAreProbablyAll(t *testing.T) {
+func TestSeveralZooKeeperBrokersMayNotBeAll(t *testing.T) {
 	s := zooKeeper(t, "abc|d", "abc|d").zero(0, 0, 1).zero(1, 0)
-	o := s.plans(unseenReplica).offers(whoLeads, makeDigest, giveUp).recommends(giveUp).asks("")
+	o := s.plans(unseenReplica).offers(whoLeads, makeDigest, giveUp).recommends("").asks(whoLeads)
+	o.runs(o.Question().OnlyBroker, giveUp)
 	repairtest.Mentions(t, o.decision().Situation, "1 offset", true)
-	s.digest(1).plans(unseenReplica).recommends(giveUp)
+	s.digest(1).plans(unseenReplica).recommends("")
 }
 
 func TestALogDirWithoutAnIDIsNotSeveralBrokers(t *testing.T) {
@@ -88,7 +89,12 @@ func TestAnOfflinePartitionNeedsACopyOfAnotherReplica(t *testing.T) {
 	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0").leaders(offline)
 	o := s.plans(unseenReplica).offers(copyHere, giveUp).recommends("")
 	repairtest.Mentions(t, o.decision().Choices[0].Line(), "BROKER1:", true)
-	s.from("1").plans(unseenReplica).offers(fromBackup, giveUp).recommends(giveUp)
+
+	// The copy may be an old backup.
+	o = s.from("1").plans(unseenReplica).offers(copyHere, giveUp).recommends("")
+	next := o.NextStep(o.decision())
+	repairtest.Mentions(t, next.Instruction, "broker 1", true)
+	o.runs(next, byHand).runs(next.More[len(next.More)-1], giveUp)
 }
 
 func TestARunningLeadersRecordsAreGivenUpOnlyAfterALookAtItsCopy(t *testing.T) {
@@ -134,4 +140,32 @@ func TestFetchingByHandWarnsOfUncleanElections(t *testing.T) {
 func TestTheCopyComesFromTheLeader(t *testing.T) {
 	s := zooKeeper(t, "ab|c").zero(0, 0).leaders(unclean + "Topic: t Partition: 0 Leader: 2 Replicas: 0,1,2 Isr: 2\n")
 	repairtest.Mentions(t, s.plan().decision().Choices[0].Line(), "BROKER2:", true)
+}
+
+func TestABrokerWithoutThePartitionDoesNotExcuseATornEnd(t *testing.T) {
+	s := zooKeeper(t, "abc", "abc").tear(segmentFile(0, 0, ".log"))
+	s.AddNeighbor(1)
+	s.remove("1/t-0", "1/*-checkpoint").plan().asks("topics, status --leaders")
+}
+
+func TestAnotherReplicaMayShowWhichRecordsAreSurplus(t *testing.T) {
+	s := kraft(t, "abc|d", "abc|d").insert(0, 1, refusedBatch(1, 2)).cleanShutdown(0).only("0")
+	s.plans(asksAboutSurplus).recommends("").asks(whoLeads)
+}
+
+func TestALaggingReplicaOnAnotherMachineHasANextStep(t *testing.T) {
+	o := zooKeeper(t, "abcd", "ab").digest(1).plan()
+	repairtest.Equal(t, "lagging replicas", o.Facts().Lagging, 1)
+	repairtest.Mentions(t, o.CatchUpElsewhere().Instruction, "broker 1", true)
+}
+
+func TestNoAbortIsRecommendedWhileACoordinatorsLogIsUnread(t *testing.T) {
+	const (
+		alone       = "Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n"
+		coordinator = "Topic: __transaction_state Partition: 0 Leader: 2 Replicas: 1,2 Isr: 1,2\n"
+	)
+	o := kraft(t, "aB").losesPower(0, 4).leaders(terminal.WithSummaries(alone + coordinator)).plans("transaction? 0/t-0")
+	next := o.NextFor(o.remedy())
+	o.runs(o.Next(), "").runs(next, "status --from").runs(firstOf(t, next.More), "repair --abort")
+	repairtest.Mentions(t, next.Instruction, "brokers 1 and 2", true)
 }

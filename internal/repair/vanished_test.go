@@ -7,9 +7,9 @@ import (
 
 func TestAPartitionWithoutATraceIsOnlyCreatedOnRequest(t *testing.T) {
 	vanished := func() *scene { return kraft(t, "ab").remove("0/t-0", "0/*-checkpoint").cleanShutdown(0) }
-	vanished().plans("lost-partition? 0/t-0").offers(byHand, fromBackup, giveUp)
+	vanished().plans("lost-partition? 0/t-0").offers(byHand, fromBackup, giveUp).recommends("")
 	vanished().acceptLoss().plans("write-topic-id 0/t-0", "lose 0..-1")
-	vanished().fill(0).plans("write-topic-id 0/t-0", "lose 0..-1")
+	vanished().fill(0).plans("lost-partition? 0/t-0").recommends("") // the disk may only be unmounted
 }
 
 func TestFillGivesNothingUpBesideARunningCluster(t *testing.T) {

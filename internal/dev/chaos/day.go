@@ -34,6 +34,8 @@ type Shape struct {
 	Purged bool
 	// OneReplica gives each partition a single replica. It can't be combined with Diverged.
 	OneReplica bool
+	// Coordinated adds __transaction_state, which knows the last transaction. It can't be combined with Compacted, Diverged or Lived.
+	Coordinated bool
 }
 
 // Day is a generated, stopped cluster into which faults can be injected.
@@ -96,6 +98,9 @@ func New(tb testing.TB, root string, seed uint64, shape Shape) *Day {
 	}
 	d.addPartition("plain", false, shape.Compacted)
 	d.addPartition("txn", true, shape.Compacted)
+	if shape.Coordinated {
+		d.addCoordinator()
+	}
 	clean := d.dice.IntN(2) == 0
 	for _, n := range d.Nodes {
 		for _, disk := range n.disks {

@@ -144,6 +144,12 @@ func (l *Log) Bounds() (start, end int64) {
 	return start, max(start, end)
 }
 
+// Hides reports whether the log goes on past an offset, but read_committed consumers will never get a record there.
+func (l *Log) Hides(offset int64) bool {
+	_, has := l.has[offset]
+	return offset < l.End() && (!has || l.aborted[offset])
+}
+
 // Stored returns the offsets of the live records that are intact in the files of a replica, even after damage.
 func (r *Replica) Stored() (offsets []int64) {
 	var data []byte

@@ -158,12 +158,17 @@ func (d *Day) Config(n *Node) string {
 
 // Described returns the rows of kafka-topics.sh --describe once the other nodes run without one.
 func (d *Day) Described(down *Node) string {
+	return d.DescribedWhile(func(node int32) bool { return node != down.ID })
+}
+
+// DescribedWhile is like Described for any set of running nodes.
+func (d *Day) DescribedWhile(isRunning func(node int32) bool) string {
 	var rows strings.Builder
 	for _, p := range d.Partitions {
 		var replicas, running []string
 		for _, r := range p.Replicas {
 			replicas = append(replicas, fmt.Sprint(r.Node()))
-			if r.Node() != down.ID {
+			if isRunning(r.Node()) {
 				running = append(running, fmt.Sprint(r.Node()))
 			}
 		}

@@ -63,11 +63,7 @@ func (d *Day) Operate() {
 			epoch++
 		}
 		for range 1 + d.dice.IntN(12) {
-			b := dataBatch(d.dice, p.End(), epoch)
-			p.batches = append(p.batches, b)
-			for _, r := range b.Records {
-				p.records = append(p.records, record{key: string(r.Key), value: string(r.Value)})
-			}
+			p.add(dataBatch(d.dice, p.End(), epoch))
 		}
 		p.committed = p.End()
 		if d.dice.IntN(2) == 0 {

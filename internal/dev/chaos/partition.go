@@ -66,6 +66,9 @@ type Replica struct {
 func (d *Day) addPartition(topic string, transactions, compacted bool) {
 	r := d.dice
 	p := &Partition{Topic: topic, Compacted: compacted, history: newHistory(r, transactions), removed: map[int64]bool{}}
+	if transactions && d.Coordinated {
+		d.addLastTransaction(p.history)
+	}
 	p.committed, p.cleanable = int64(len(p.records)), len(p.batches)
 	if d.Lived {
 		p.cleanable = p.lastCalm() // no cleaner passes the high watermark

@@ -59,6 +59,9 @@ func TestATransactionThatLostItsCommitMarkerHasNoAbortCommand(t *testing.T) {
 		if open.Decided == nil || (open.Abort != nil) != want {
 			t.Errorf("%s: %+v", outcome, open)
 		}
+		if want && *open.Abort != "kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic pay --partition 0 --start-offset 0" {
+			t.Error(*open.Abort)
+		}
 	}
 }
 

@@ -52,18 +52,20 @@ func TestNextStepForReadOnlyFiles(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no read-only directories")
 	}
-	partition := &logdir.Partition{Path: t.TempDir(), ParsedName: logdir.PartitionDir{Topic: "orders"}}
-	if err := os.Chmod(partition.Path, 0o500); err != nil {
+	path := partition(t, 0, nil, data(0, 1, 1))
+	if err := os.Chmod(path, 0o500); err != nil {
 		t.Fatal(err)
 	}
-	for why, report := range map[string]Report{
+	t.Cleanup(func() { _ = os.Chmod(path, 0o700) })
+	opened := storetest.Open(t, path)
+	index := finding.At(finding.TxnIndexEntryMissing, filepath.Join(path, "00000000000000000000.txnindex"))
+	for name, report := range map[string]Report{
 		"the producer snapshot is wrong": {Summary: Summary{Ghosts: 1}},
-		"a transaction index is wrong":   {Findings: wrongIndex},
+		"a transaction index is wrong":   {Findings: []finding.Finding{index}},
 	} {
-		report.scan = &scan{partition: partition}
-		step := report.NextStep(false)
-		if !step.ReadOnly || len(step.Commands) > 0 || !strings.Contains(step.Why, why) {
-			t.Errorf("%s: got %+v", why, step)
+		report.scan = &scan{store: opened, partition: opened.Targets()[0].Partition}
+		if step := report.NextStep(false); step.IsZero() || strings.Contains(step.Line(), "--in-place") || step.Why == "" {
+			t.Errorf("%s: got %+v", name, step)
 		}
 	}
 }
@@ -94,12 +96,13 @@ func TestNextStepForADamagedLog(t *testing.T) {
 		{"the coordinator has committed it", replicated, committed, "", "move the leadership"},
 		{"there is no other replica", single, committed, "kafsck status ", "repair the log first"},
 		{"no file lists the replicas", unassigned, []*Transaction{{Decided: new(Aborted)}}, "kafsck status ", "repair the log first"},
-		{"no transaction is open", replicated, nil, "kafsck status --full ", "how to repair the log"},
+		{"no transaction is open", replicated, nil, "kafsck repair ", "the repair plan"},
 	} {
 		opened := storetest.Open(t, c.path)
 		r := Report{OpenList: c.open, scan: &scan{store: opened, partition: opened.Targets()[0].Partition},
-			Damaged: true,
-			Open:    int64(len(c.open))}
+			Damaged:  true,
+			Findings: []finding.Finding{finding.At(finding.BatchCRCMismatch, filepath.Join(c.path, "00000000000000000000.log"))},
+			Open:     int64(len(c.open))}
 		step := r.NextStep(false)
 		if !strings.HasPrefix(step.Line(), c.command) || !strings.Contains(step.Instruction, c.says) {
 			t.Errorf("%s: got %q with the command %q", c.name, step.Instruction, step.Line())

@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"encoding/binary"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -144,5 +145,24 @@ func TestACommittedTransactionIsOnlyAbortedIfNoRepairWritesItsMarker(t *testing.
 		if slices.ContainsFunc(c.want, lacks) || lacks(" abort --topic") == c.aborts {
 			t.Errorf("%s:\n%s", name, got)
 		}
+	}
+}
+
+func TestACopyOfTheCoordinatorsLogShowsTheCommit(t *testing.T) {
+	partition := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 1)}, clean: true}.write(t)
+	fetched := t.TempDir()
+	copied := filepath.Join(fetched, "2", "__transaction_state-0")
+	if err := errors.Join(os.Mkdir(filepath.Dir(copied), 0o700), os.Rename(filepath.Join(partition, "..", filepath.Base(copied)), copied)); err != nil {
+		t.Fatal(err)
+	}
+	var open []*Transaction
+	for r, err := range Read(t.Context(), storetest.Open(t, partition, fetched), false) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		open = append(open, r.OpenList...)
+	}
+	if len(open) != 1 || !open[0].wasCommitted() {
+		t.Errorf("%+v", open)
 	}
 }

@@ -222,8 +222,7 @@ func TestSnapshotAndLog(t *testing.T) {
 	if c := got.transactions[0]; c.State != Committed || c.FirstOffset != 100 || c.LastOffset != 102 || *c.AgeMs != 60_000 || c.CoordinatorEpoch != 7 || c.Abort != nil {
 		t.Errorf("%+v", c)
 	}
-	if o := got.transactions[1]; o.ProducerID != 2 || *o.AgeMs != 59_000 || o.ProducerEpoch != 3 || o.Records != 1 ||
-		*o.Abort != "kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic pay --partition 4 --start-offset 101" {
+	if o := got.transactions[1]; o.ProducerID != 2 || *o.AgeMs != 59_000 || o.ProducerEpoch != 3 || o.Records != 1 || o.Abort != nil { // no coordinator's log was read
 		t.Errorf("%+v", o)
 	}
 	// According to the log, producer 1 has ended its transaction.

@@ -1,0 +1,228 @@
+package chaos_test
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/pasted"
+	"github.com/kafsck/kafsck/internal/dev/raw"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
+)
+
+// badDay is a kind of cluster, and what happens to it.
+type badDay struct {
+	name string
+	chaos.Shape
+	happen func(*chaos.Day)
+}
+
+func hurtLeaders(d *chaos.Day) {
+	d.StopAll(true)
+	for _, p := range d.Partitions {
+		d.HurtOne(p.Replicas[0])
+	}
+}
+
+var (
+	hurtWithZooKeeper = badDay{"hurt-zookeeper", chaos.Shape{ZooKeeper: true}, hurtLeaders}
+	lostOnlyCommit    = badDay{"commit-only-replica", chaos.Shape{Quorum: true, OneReplica: true, Coordinated: true}, (*chaos.Day).LoseLastCommit}
+)
+
+func TestWithheldCopiesOnOneDay(t *testing.T) {
+	const seed = 2 // the first that the long test leaves out
+	for _, day := range []badDay{hurtWithZooKeeper, lostOnlyCommit} {
+		t.Run(day.name, func(t *testing.T) { day.withholdCopies(t, seed) })
+	}
+}
+
+// withholdCopies gives status every subset of the log dirs, with and without --leaders and an old backup, and runs each of its
+// commands without a thought. That must never give up or abort a record which the advice keeps when it sees everything.
+func (day badDay) withholdCopies(t *testing.T, seed uint64) {
+	o := day.begin(t, seed)
+	o.reachYes()
+	kept := o.committedRecords()
+
+	o = day.begin(t, seed)
+	for subset := 1; subset < 1<<len(o.Dirs()); subset++ {
+		for _, with := range []extras{{}, {leaders: true}, {backup: true}, {leaders: true, backup: true}} {
+			with.areOffline = seed%2 == 0
+			before := o.logContents()
+			args := o.argumentsFor(subset, with)
+			commands := o.followBlindly(args)
+			if commands == nil {
+				continue
+			}
+			if hidden := o.hiddenByRepairs(before, kept); hidden != nil {
+				t.Fatalf("%v\nafter:\n%s", hidden, strings.Join(commands, "\n"))
+			}
+			o = day.begin(t, seed)
+		}
+	}
+}
+
+// begin writes the damaged cluster, and a backup with the oldest segment of each partition.
+func (day badDay) begin(t *testing.T, seed uint64) *operator {
+	o := newOperator(t, seed, day.Shape)
+	for _, p := range o.Partitions {
+		oldest := raw.Files(p.Replicas[0].Path, ".log")[0]
+		backup := filepath.Join(o.work, "backup", p.Name())
+		o.check(os.MkdirAll(backup, 0o700))
+		if p.Topic != "__transaction_state" { // its only segment has the commit, which came after the backup
+			o.check(os.WriteFile(filepath.Join(backup, filepath.Base(oldest)), raw.Read(oldest), 0o600))
+		}
+	}
+	day.happen(o.Day)
+	return o
+}
+
+// extras are what the operator gives beside some log dirs.
+type extras struct {
+	leaders, backup bool
+	// areOffline means that no partition has a leader. Otherwise the brokers of which no log dir is given are running.
+	areOffline bool
+}
+
+// argumentsFor takes the log dirs whose bits are set in subset.
+func (o *operator) argumentsFor(subset int, with extras) (args []string) {
+	for i, dir := range o.Dirs() {
+		if subset&(1<<i) != 0 {
+			args = append(args, dir)
+		}
+	}
+	isGiven := func(dir string) bool { return slices.Contains(args, dir) }
+	if with.leaders {
+		isRunning := func(node int32) bool {
+			return !with.areOffline && !slices.ContainsFunc(o.Nodes[node-1].Dirs(), isGiven)
+		}
+		path := filepath.Join(o.work, "leaders")
+		o.check(os.WriteFile(path, []byte(terminal.WithSummaries(o.DescribedWhile(isRunning))), 0o600))
+		args = append(args, "--leaders", path)
+	}
+	for _, p := range o.Partitions {
+		hasReplica := slices.ContainsFunc(p.Replicas, func(r *chaos.Replica) bool { return isGiven(filepath.Dir(r.Path)) })
+		if backup := filepath.Join(o.work, "backup", p.Name()); with.backup && hasReplica && raw.Files(backup, ".log") != nil {
+			args = append(args, "--from", backup)
+		}
+	}
+	return args
+}
+
+// screen has the commands that status shows.
+type screen struct {
+	Start, Reason, Command string
+	AskLeaders             *struct{ IfOnlyBroker string }
+	MoreSteps              []struct{ Command string }
+}
+
+// screenFor requires that status says what to do unless its answer is yes.
+func (o *operator) screenFor(args []string) screen {
+	status := append([]string{"status"}, args...)
+	out, _ := o.run(slices.Clone(status)...)
+	s := lines[screen](o, out, "status")[0]
+	if s.Start != "yes" && s.Command == "" && s.AskLeaders == nil {
+		var text bytes.Buffer
+		cmd.Run(o.Context(), status, cmd.Streams{Out: &text, Err: io.Discard})
+		if !strings.Contains(text.String(), "\nnext: ") {
+			o.Errorf("%v has no next step:\n%s", args, &text)
+		}
+	}
+	return s
+}
+
+// changesFiles reports whether a command writes, and needs nothing from the operator but a directory for the old files.
+func changesFiles(command string) bool {
+	words := pasted.Words(command)
+	needsOperator := func(word string) bool { return word != "OUT" && advice.IsPlaceholder(word) }
+	writes := slices.Contains(words, "--apply") || slices.Contains(words, "rebuild-index")
+	return writes && !slices.ContainsFunc(words, needsOperator)
+}
+
+const mostCommands = 6
+
+// followBlindly returns the commands that it has run.
+func (o *operator) followBlindly(args []string) (commands []string) {
+	for range mostCommands {
+		command := o.screenFor(args).Command
+		if !changesFiles(command) {
+			return commands
+		}
+		commands = append(commands, command)
+		o.runAdvised(pasted.Words(command))
+	}
+	o.Fatalf("the advice doesn't end:\n%s", strings.Join(commands, "\n"))
+	return nil
+}
+
+// reachYes gives status all log dirs, and takes the choice for an operator who has nothing else if there is no command.
+func (o *operator) reachYes() {
+	for range mostCommands {
+		s := o.screenFor(o.Dirs())
+		if s.Start == "yes" {
+			return
+		}
+		shown := []string{s.Command, cmp.Or(s.AskLeaders, &struct{ IfOnlyBroker string }{}).IfOnlyBroker}
+		for _, step := range s.MoreSteps {
+			shown = append(shown, step.Command)
+		}
+		i := slices.IndexFunc(shown, changesFiles)
+		if i < 0 {
+			o.Fatalf("no command on the screen makes progress: %+v", s)
+		}
+		o.runAdvised(pasted.Words(shown[i]))
+	}
+	o.Fatal("the advice doesn't end")
+}
+
+// committedRecords returns the offsets that read_committed consumers get from some replica, by the name of the partition.
+func (o *operator) committedRecords() map[string][]int64 {
+	committed := map[string][]int64{}
+	for _, p := range o.Partitions {
+		for _, r := range p.Replicas {
+			for _, record := range p.Load(r.Path).Committed {
+				committed[p.Name()] = append(committed[p.Name()], record.Offset)
+			}
+		}
+		committed[p.Name()] = slices.Compact(slices.Sorted(slices.Values(committed[p.Name()])))
+	}
+	return committed
+}
+
+// logContents returns the bytes of the logs of each replica, by its path.
+func (o *operator) logContents() map[string]string {
+	contents := map[string]string{}
+	for _, p := range o.Partitions {
+		for _, r := range p.Replicas {
+			for _, log := range raw.Files(r.Path, ".log") {
+				contents[r.Path] += string(raw.Read(log))
+			}
+		}
+	}
+	return contents
+}
+
+// hiddenByRepairs describes the kept records that a replica skips or aborts, if its logs have changed.
+func (o *operator) hiddenByRepairs(before map[string]string, kept map[string][]int64) (faults []string) {
+	after := o.logContents()
+	for _, p := range o.Partitions {
+		for _, r := range p.Replicas {
+			if after[r.Path] == before[r.Path] {
+				continue
+			}
+			log := p.Load(r.Path)
+			if hidden := slices.DeleteFunc(slices.Clone(kept[p.Name()]), func(offset int64) bool { return !log.Hides(offset) }); len(hidden) > 0 {
+				faults = append(faults, fmt.Sprintf("%s hides the offsets %v", r.Path, hidden))
+			}
+		}
+	}
+	return faults
+}
