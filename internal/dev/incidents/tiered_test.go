@@ -318,18 +318,21 @@ func (c *tieredCluster) replaceDisk() {
 }
 
 // abortCommands follows the advice for the transactions that are open at the end of a download, and notes in the ledger
-// that they will be aborted.
+// that they will be aborted. Their markers were lost with the only replica, so the operator aborts them whatever the
+// coordinators' logs on the other brokers show. kafsck can't know that, and leaves the command out of its JSON.
 func (c *tieredCluster) abortCommands(disk string, topics []string) (commands []string) {
 	type transaction struct {
-		Partition, Abort string
+		Partition, State string
 		FirstOffset      int64
+		Coordinator      struct{ WillEnd bool }
 	}
 	for line := range strings.Lines(c.shell("kafsck transactions --format json --topic " + strings.Join(topics, ",") + " " + disk)) {
 		open := decode[transaction](c, line)
-		if open.Abort == "" {
+		if open.State != "open" || open.Coordinator.WillEnd {
 			continue
 		}
-		commands = append(commands, open.Abort)
+		const abort = "kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic %s --partition 0 --start-offset %d"
+		commands = append(commands, fmt.Sprintf(abort, topicOf(open.Partition), open.FirstOffset))
 		entries := c.ledger.Entries[topicOf(open.Partition)]
 		for i, e := range entries {
 			if e.Offset >= open.FirstOffset && e.Kind == oracle.Committed {

@@ -70,12 +70,20 @@ type Coordinators struct {
 	Leaders *described.Cluster
 
 	byCluster map[string]txnstate.Producers
+	unread    map[coordinatorLog]UnreadCopies // thousands of open transactions may ask for the same
+}
+
+// coordinatorLog is the Log of some UnreadCopies, in the cluster of a log dir.
+type coordinatorLog struct {
+	dir  *logdir.Dir
+	name string
 }
 
 // States returns what the given copies of a cluster's __transaction_state last stored about each producer.
 func (c *Coordinators) States(ctx context.Context, cluster string) txnstate.Producers {
 	if c.byCluster == nil {
 		c.byCluster = make(map[string]txnstate.Producers)
+		c.unread = make(map[coordinatorLog]UnreadCopies)
 	}
 	if c.byCluster[cluster] == nil {
 		c.byCluster[cluster] = txnstate.ReadProducers(ctx, c.Store.CoordinatorLogs(cluster))
@@ -89,16 +97,23 @@ var anyCoordinatorLog = topics.TransactionState.String() + "-*"
 // UnreadCopies returns the replicas of __transaction_state that may show how a producer's transaction ended. The log dir d, which
 // may be nil, has its records. One replica isn't enough, because it may lag, or have lost its end in the same power cut.
 func (c *Coordinators) UnreadCopies(ctx context.Context, d *logdir.Dir, producerID int64) UnreadCopies {
-	assigned, isKnown := c.assignment(d)
-	unread := UnreadCopies{Log: anyCoordinatorLog, UnknownBrokers: !isKnown}
-	state := c.States(ctx, d.ClusterID())[producerID]
-	if state != nil {
-		unread.Log = state.Partition
+	log := coordinatorLog{d, anyCoordinatorLog}
+	if state := c.States(ctx, d.ClusterID())[producerID]; state != nil {
+		log.name = state.Partition
 	}
+	if _, isCached := c.unread[log]; !isCached {
+		c.unread[log] = c.findUnread(d, log.name)
+	}
+	return c.unread[log]
+}
+
+func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
+	assigned, isKnown := c.assignment(d)
+	unread := UnreadCopies{Log: log, UnknownBrokers: !isKnown}
 	dirs := c.Store.Dirs()
 	for number, nodes := range assigned {
 		name := logdir.PartitionDir{Topic: topics.TransactionState.String(), Partition: number}
-		if state != nil && state.Partition != name.String() {
+		if log != anyCoordinatorLog && log != name.String() {
 			continue
 		}
 		for _, node := range nodes {
