@@ -142,11 +142,12 @@ func TestATornEndIsRefilledIfItsReplicaMayBeElected(t *testing.T) {
 			crash(cluster(t, "abcd", "abc")).tear(log).plans(refill)
 			crash(cluster(t, "abcd", "abc")).zero(1, 2).plans(refill)
 			crash(cluster(t, "abcd", "abc")).plans()
-			crash(cluster(t, "abc", "abc")).tear(log).plans(leaveIt)
 			crash(cluster(t, "abcd", "abc")).tear(log).leaders(unclean + ledByThird).plans(leaveIt)
 		})
 	}
 	crash(kraft(t, "abcd", "abc").inSync(0)).tear(log).plans(leaveIt)
+	crash(kraft(t, "abc", "abc")).tear(log).plans(leaveIt)
+	crash(zooKeeper(t, "abc", "abc")).tear(log).plans("unseen-replica? 1/t-0") // a third broker may have more
 }
 
 func TestOnlyACrashMakesAnUnreadableEndTorn(t *testing.T) {

@@ -142,7 +142,7 @@ func TestOnlyDamagedReplicasOfADeletedTopicAreMovedAway(t *testing.T) {
 }
 
 func TestATornTailDoesNotHideOverruledRecords(t *testing.T) {
-	zooKeeper(t, "ax", "ab").tear(segmentFile(0, 0, ".log")).prefer(1).plans("write-log 0/t-0")
+	kraft(t, "ax", "ab").tear(segmentFile(0, 0, ".log")).prefer(1).plans("write-log 0/t-0")
 }
 
 func TestATornTailDoesNotHideDisputedRecords(t *testing.T) {
@@ -200,7 +200,7 @@ func TestAnIntactFollowerStaysWhileAnotherReplicaWaits(t *testing.T) {
 }
 
 func TestATornTailIsNoReasonToCatchUp(t *testing.T) {
-	zooKeeper(t, "ab", "ab").tear(segmentFile(0, 0, ".log")).catchUp().plans("startup")
+	kraft(t, "ab", "ab").tear(segmentFile(0, 0, ".log")).catchUp().plans("startup")
 }
 
 func TestOnlyTheRunningClusterBarsAReplicaIfTheMetadataMayChange(t *testing.T) {

@@ -44,6 +44,7 @@ func TestARestoredPartitionShowsThatTheOutputIsIncomplete(t *testing.T) {
 
 func TestDamageComesBeforeTheQuestionAboutANewDisk(t *testing.T) {
 	s := zooKeeper(t, "a", "ab|c").newDisk(0)
+	s.options.AssumeComplete = []string{"t-0"} // so that the torn end is harmless
 	s.tear(segmentFile(1, 2, ".log")).plan().asks("topics, status --leaders")
 	s.badIndex(1, 0).plan().asks("")
 }

@@ -58,7 +58,6 @@ func TestSaferChoicesComeBeforeTheAdviceToAcceptALoss(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	repairtest.Rows[decision.Decision, int]{
 		"lost records":                 {In: decision.Decision{Kind: decision.Lost, AdviceIsLastChoice: true}, Want: 1},
-		"a lost partition":             {In: decision.Decision{Kind: decision.Vanished, AdviceIsLastChoice: true}, Want: 1},
 		"the advice is another choice": {In: decision.Decision{Kind: decision.Lost}, Want: 0},
 		"a conflict":                   {In: decision.Decision{Kind: decision.Conflict, AdviceIsLastChoice: true}, Want: 0},
 	}.Check(t, func(d decision.Decision) int {

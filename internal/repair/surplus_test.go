@@ -103,7 +103,9 @@ func TestOtherDecisionsCoverTheSurplus(t *testing.T) {
 
 func TestACombinedCommandNamesEachSurplus(t *testing.T) {
 	s := zooKeeper(t, "abc|d|e|f").insert(0, 1, refusedBatch(1, 2)).copyDir("0/t-0", "0/t-1").cleanShutdown(0)
-	together := firstOf(t, s.plan().Together())
+	const alone = "Topic: t Partition: %d Leader: none Replicas: 0 Isr: 0\n"
+	together := firstOf(t, s.leaders(fmt.Sprintf(alone+alone, 0, 1)).plan().Together())
+	s.options = Options{}
 	onlyBroker := s.remove("0/t-?/" + batchtest.FileName(4, ".log")).plan().Question().OnlyBroker
 	for _, partition := range []string{"t-0", "t-1"} {
 		caution := partition + ", this removes 2 intact records"

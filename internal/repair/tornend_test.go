@@ -37,8 +37,12 @@ func TestEachAnswerEndsTheQuestionAboutATornEnd(t *testing.T) {
 				torn := func() *scene { return tornAtRandom(t, seed, cluster) }
 				torn().plans("unseen-replica? 0/t-0").asks("topics, status --leaders")
 				torn().leaders(ledByThird).plans("startup")
-				torn().only("0", "1", "2").plans("startup")
-				torn().digest(1).digest(2).plans("startup")
+				withAllBrokers := "startup"
+				if name == "ZooKeeper" { // no file shows that these are all
+					withAllBrokers = "unseen-replica? 0/t-0"
+				}
+				torn().only("0", "1", "2").plans(withAllBrokers)
+				torn().digest(1).digest(2).plans(withAllBrokers)
 
 				s := torn()
 				s.options.AssumeComplete = []string{"t-0"}

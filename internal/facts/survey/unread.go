@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/statefile/described"
@@ -47,7 +48,9 @@ func (u UnreadCopies) Holders() string {
 func (p *Partition) UnreadCopies() UnreadCopies {
 	// For example, an interrupted move between two disks leaves a copy on each.
 	mayBeOnOtherDisk := func(r *Replica) bool {
-		return r.LogDir.Evidence.DisksToAskFor() > 0 || r.MayBeOnUnknownDisk()
+		files := r.LogDir.Evidence
+		hasOneDisk := files.Broker.Mode == evidence.KRaft // a KRaft broker with several disks registers them
+		return files.DisksToAskFor() > 0 || r.MayBeOnUnknownDisk() && !hasOneDisk
 	}
 	return UnreadCopies{
 		Log:            p.Name.String(),
