@@ -21,26 +21,39 @@ func (o *operator) advises(args ...string) string {
 	return ""
 }
 
+// summary is the last JSON object of status or repair.
+type summary struct {
+	Start, Command, CatchUpCommand string
+	AskLeaders                     *struct{ Command, Then string }
+}
+
+// next returns what the text must have after "next:". A question to the running cluster replaces the command.
+func (s summary) next() string {
+	if s.AskLeaders != nil {
+		return s.AskLeaders.Command + " && " + s.AskLeaders.Then
+	}
+	return s.Command
+}
+
 // One situation has one remedy, in text and JSON, and whichever command is asked.
 func oneRemedy(o *operator, _ kind) {
-	type summary struct{ Start, Command, CatchUpCommand string }
 	o.Hurt()
 	out, _ := o.run(append([]string{"status", "--full"}, o.Dirs()...)...)
 	status := lines[summary](o, out, "status")[0]
 	if status.Start == "yes" {
 		return
 	}
-	if text := o.advises("status"); text != status.Command {
-		o.Errorf("status advises %q, its JSON %q", text, status.Command)
+	if text := o.advises("status"); text != status.next() {
+		o.Errorf("status advises %q, its JSON %q", text, status.next())
 	}
 	// recovery reads only what the start reads, and leads on to a check of the rest.
-	if text := o.advises("recovery"); text != status.Command && !strings.HasPrefix(text, "kafsck sanity-check") {
-		o.Errorf("recovery advises %q, status %q", text, status.Command)
+	if text := o.advises("recovery"); text != status.next() && !strings.HasPrefix(text, "kafsck sanity-check") {
+		o.Errorf("recovery advises %q, status %q", text, status.next())
 	}
 	out, _ = o.run(append([]string{"repair"}, o.Dirs()...)...)
 	plan := lines[summary](o, out, "repair-summary")[0]
-	if text := o.advises("repair"); text != plan.Command {
-		o.Errorf("repair advises %q, its JSON %q", text, plan.Command)
+	if text := o.advises("repair"); text != plan.next() {
+		o.Errorf("repair advises %q, its JSON %q", text, plan.next())
 	}
 	offered := []string{plan.Command, plan.CatchUpCommand}
 	for _, d := range lines[struct{ Recommended string }](o, out, "repair-decision") {

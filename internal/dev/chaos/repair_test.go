@@ -133,6 +133,13 @@ func (o *operator) mayAsk(d decision, apart, stays bool) bool {
 	if p.Compacted && !slices.ContainsFunc(p.Replicas, func(r *chaos.Replica) bool { return r.InSync && !r.Hurt }) {
 		return !stays || d.Kind == "compaction" // nothing tells a loss from the cleaner's work
 	}
+	// With ZooKeeper, no file shows that there is no further replica, which would have the records after a torn end.
+	isTorn := func(fault string) bool {
+		return strings.HasPrefix(fault, "a torn tail") && strings.Contains(fault, p.Name())
+	}
+	if o.ZooKeeper && d.Kind == "unseen-replica" && slices.ContainsFunc(o.Faults, isTorn) {
+		return !stays
+	}
 	return !stays && (!p.Whole() || p.Compacted && d.Kind == "compaction")
 }
 

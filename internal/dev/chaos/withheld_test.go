@@ -45,6 +45,27 @@ func TestWithheldCopiesOnOneDay(t *testing.T) {
 	}
 }
 
+// The next step for an unread coordinator's log must lead somewhere.
+func TestACopyOfTheCoordinatorsLogEndsTheQuestion(t *testing.T) {
+	o := lostOnlyCommit.begin(t, 2)
+	txn := o.Partitions[1]
+	args := o.argumentsFor(1<<(txn.Replicas[0].Node()-1), extras{leaders: true})
+	o.followBlindly(args)
+	if s := o.screenFor(args); !strings.Contains(s.Command, "--from FETCHED") {
+		t.Fatalf("%+v", s)
+	}
+	fetched := filepath.Join(o.work, "fetched")
+	for _, r := range o.Partitions[2].Replicas {
+		if r.Node() != txn.Replicas[0].Node() {
+			o.check(os.CopyFS(filepath.Join(fetched, fmt.Sprint(r.Node()), filepath.Base(r.Path)), os.DirFS(r.Path)))
+		}
+	}
+	o.followBlindly(append(args, "--from", fetched))
+	if s, lastRecord := o.screenFor(args), txn.End()-2; s.Start != "yes" || !slices.Contains(o.committedRecords()[txn.Name()], lastRecord) {
+		t.Errorf("the last transaction isn't committed: %+v", s)
+	}
+}
+
 // withholdCopies gives status every subset of the log dirs, with and without --leaders and an old backup, and runs each of its
 // commands without a thought. That must never give up or abort a record which the advice keeps when it sees everything.
 func (day badDay) withholdCopies(t *testing.T, seed uint64) {

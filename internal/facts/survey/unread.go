@@ -113,20 +113,25 @@ func (c *Coordinators) UnreadCopies(ctx context.Context, d *logdir.Dir, producer
 func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 	assigned, isKnown := c.assignment(d)
 	unread := UnreadCopies{Log: log, UnknownBrokers: !isKnown}
-	dirs := c.Store.Dirs()
+	dirs := slices.DeleteFunc(c.Store.Dirs(), func(o *logdir.Dir) bool { return o.ClusterID() != d.ClusterID() })
+	isGiven := func(node int32) bool {
+		return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && c.Store.DirEvidence(o).DisksToAskFor() == 0 })
+	}
 	for number, nodes := range assigned {
 		name := logdir.PartitionDir{Topic: topics.TransactionState.String(), Partition: number}
 		if log != anyCoordinatorLog && log != name.String() {
 			continue
 		}
-		for _, node := range nodes {
-			hasReplica := func(o *logdir.Dir) bool {
-				return o.Node() == node && o.ClusterID() == d.ClusterID() && o.Has(name.Topic, name.Partition)
-			}
-			if !slices.ContainsFunc(dirs, hasReplica) {
-				unread.Brokers = append(unread.Brokers, node)
-			}
+		isRead := func(node int32) bool {
+			return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && o.Has(name.Topic, name.Partition) })
 		}
+		// A given broker without the directory has nothing to add, for example because a repair lets it fetch the log again. But if
+		// that holds for all of them, the log is somewhere else.
+		holders := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return isRead(node) || isGiven(node) })
+		if len(holders) == 0 && !slices.ContainsFunc(nodes, isRead) {
+			holders = nodes
+		}
+		unread.Brokers = append(unread.Brokers, holders...)
 	}
 	slices.Sort(unread.Brokers)
 	unread.Brokers = slices.Compact(unread.Brokers)
