@@ -18,21 +18,14 @@ import (
 
 // A dump reports damage where it meets it, so the report has usually scrolled away by the end. This file repeats it.
 
-// ConcludeDump is Conclude for kafsck dump. It only suggests how to check the files that were left out if they are the
-// reason why the run fails. That is so if it fails although no error was printed. ifUndamaged may be the zero Step.
+// ConcludeDump is Conclude for kafsck dump. ifUndamaged may be the zero Step.
 func (p *Printer) ConcludeDump(s *store.Store, ifUndamaged advice.Step) {
 	if p.SharesTerminal() && !p.Quiet {
 		p.repeatWorstFault()
 	}
 	p.conclude(s, func() advice.Step {
-		if p.HasFailed() && !p.printedError {
-			return triage.AfterCheck(s, p.faults, s.Coverage())
-		}
-		step := triage.Next(s, p.faults)
-		if step.IsZero() && !p.HasFailed() {
-			return ifUndamaged
-		}
-		return p.namingDamage(step)
+		end := triage.DumpEnd{Findings: p.faults, HasFailed: p.HasFailed(), PrintedError: p.printedError, IfUndamaged: ifUndamaged}
+		return p.namingDamage(end.Next(s))
 	})
 }
 
