@@ -17,7 +17,7 @@ import (
 func (p *NewMetadata) Next(paths []string) advice.Step {
 	switch need := p.Need(); {
 	case need == NotNeeded:
-		return advice.Do("a single node may still need a repair, so check the nodes before you start them", advice.Kafsck("status").Paths(paths...))
+		return CheckBeforeStartup(paths)
 	case p.OutDir == "" && need == Needed:
 		return p.Again.WithInstruction("write the new metadata")
 	case p.OutDir == "":
@@ -29,6 +29,11 @@ func (p *NewMetadata) Next(paths []string) advice.Step {
 		install.Why += ". Only install it if a majority of the controllers is lost"
 	}
 	return install
+}
+
+// CheckBeforeStartup returns the last step, because the metadata says nothing about the state of the other logs.
+func CheckBeforeStartup(paths []string) advice.Step {
+	return advice.Do("a single node may still need a repair, so check the nodes before you start them", advice.Kafsck("status").Paths(paths...))
 }
 
 // Installation returns what the operator has to do, in order.
