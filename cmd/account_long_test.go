@@ -1,6 +1,6 @@
 //go:build long && unix
 
-package cmd
+package cmd_test
 
 import (
 	"math/rand/v2"
@@ -11,7 +11,7 @@ import (
 
 const lfsPointer = "version https://git-lfs.github.com/spec/v1\noid sha256:4d7a214614ab2935c943f9e0ff69d22eadbb8f32b1258daaa5e2ca24d17e2393\nsize 12345\n"
 
-var mishaps = []mishap{
+var mishaps = []fileMishap{
 	{"absent", func(t *testing.T, _ *rand.Rand, path string) {
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)

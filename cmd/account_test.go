@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"archive/tar"
@@ -17,8 +17,8 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// A mishap changes one file. The random numbers choose where.
-type mishap struct {
+// A fileMishap changes one file. The random numbers choose where.
+type fileMishap struct {
 	name  string
 	apply func(t *testing.T, random *rand.Rand, path string)
 }
@@ -125,7 +125,7 @@ var (
 )
 
 // owes reports whether a command must speak of a harmed file.
-func (r reader) owes(n naming, m mishap, extension string) bool {
+func (r reader) owes(n naming, m fileMishap, extension string) bool {
 	named := n.sees == "" || n.sees == extension
 	singleFiles := n.sees != "" || strings.HasSuffix(n.name, ".*")
 	switch {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"fmt"
@@ -49,7 +49,7 @@ var (
 func followAdvice(t *testing.T, command, path string) (last remedy, screens []string) {
 	t.Helper()
 	for {
-		_, screen := exitAndOutput(t, strings.Fields(command), path)
+		_, screen := exitAndOutputOn(t, strings.Fields(command), path)
 		screen = fmt.Sprintf("$ kafsck %s %s\n%s", command, path, screen)
 		if slices.Contains(screens, screen) {
 			t.Fatalf("the advice goes round in a circle:\n%s", strings.Join(screens, ""))

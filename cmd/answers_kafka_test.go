@@ -1,6 +1,6 @@
 //go:build kafka
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"

@@ -156,7 +156,7 @@ func orNone(n *int64) int64 {
 // blames runs a command, and returns the places that it calls wrong.
 func blames(t *testing.T, line string, paths ...string) (found []blame) {
 	command, flags, _ := strings.Cut(line, " ")
-	result, stdout := run(t, command+" -f json "+flags, paths...)
+	result, stdout := runForFindings(t, command+" -f json "+flags, paths...)
 	if result.exit == 2 {
 		t.Fatal(result.stderr)
 	}

@@ -33,7 +33,7 @@ func TestHealingNeverChangesAnIntactBatch(t *testing.T) {
 				must(t, os.WriteFile(b.path, data, 0o644))
 				known := slices.Concat(original, batchesIn(t, b.partition))
 				out := filepath.Join(t.TempDir(), "out")
-				run(t, "salvage --heal --out-dir", out, b.partition)
+				runForFindings(t, "salvage --heal --out-dir", out, b.partition)
 				for _, written := range batchesIn(t, filepath.Join(out, filepath.Base(b.partition))) {
 					if !slices.Contains(known, written) {
 						t.Errorf("seed %d, batch %d of %s moved by %d: salvage has made up %+v", seed, batch, filepath.Base(b.path), distance, written)
@@ -58,7 +58,7 @@ func TestRepairNeverSpreadsAWrongOffset(t *testing.T) {
 				name := fmt.Sprintf("seed %d, batch %d of %s moved by %d", seed, batch, filepath.Base(damaged.path), distance)
 				repair := func(flags ...string) reported {
 					paths := slices.Concat([]string{filepath.Join(t.TempDir(), "kept")}, flags, []string{damaged.logDir, other.logDir})
-					result, _ := run(t, "repair --apply --keep-in", paths...)
+					result, _ := runForFindings(t, "repair --apply --keep-in", paths...)
 					return result
 				}
 				result := repair()

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -51,11 +52,11 @@ func TestAFileIsTheSameHoweverItArrives(t *testing.T) {
 		t.Chdir(t.TempDir())
 		data, isCarried := receivedLog(seed)
 		path := saved(t, "folder/"+[]string{"batch.bin", "segment.log", "download", "paste.txt"}[seed%4], data)
-		tarOf(t, "archive.tar", "folder")
+		packLogDir(t, "archive.tar", "folder")
 		outcome := func(input string) string {
 			var records, findings bytes.Buffer
-			dumped := Run(t.Context(), []string{"dump", "-f", `%o %k\n`, input}, Streams{In: bytes.NewReader(data), Out: &records, Err: new(bytes.Buffer)})
-			checked := Run(t.Context(), []string{"sanity-check", "-f", "json", input}, Streams{In: bytes.NewReader(data), Out: &findings, Err: new(bytes.Buffer)})
+			dumped := cmd.Run(t.Context(), []string{"dump", "-f", `%o %k\n`, input}, cmd.Streams{In: bytes.NewReader(data), Out: &records, Err: new(bytes.Buffer)})
+			checked := cmd.Run(t.Context(), []string{"sanity-check", "-f", "json", input}, cmd.Streams{In: bytes.NewReader(data), Out: &findings, Err: new(bytes.Buffer)})
 			if records.Len() == 0 {
 				t.Errorf("seed %d: dump %s prints no record", seed, input)
 			}
@@ -99,7 +100,7 @@ func TestFilesThatPowerShellHasSaved(t *testing.T) {
 	}
 	log := batchtest.Generate(1, batchtest.Plain()).Data
 	saved(t, "plain/batch.bin", log)
-	tarOf(t, "plain.tar", "plain")
+	packLogDir(t, "plain.tar", "plain")
 	segment := saved(t, "t-0/00000000000000000000.log", redirected(log))
 	renamed := saved(t, "batch.bin", redirected(log))
 	archive := saved(t, "data.tar", redirected(contentOf(t, "plain.tar")))
@@ -129,7 +130,7 @@ func TestFilesThatMacOSAdds(t *testing.T) {
 		for _, e := range entries {
 			saved(t, folder+"/._"+e.Name(), attributes)
 		}
-		tarOf(t, "top.tar", "top")
+		packLogDir(t, "top.tar", "top")
 		for _, input := range []string{"top", "top/eight-0", "top.tar"} {
 			code, said := withInput(t, nil, "sanity-check", "--fail-on", "warning", input)
 			if noted := strings.Contains(said, "that macOS added"); code != 0 || noted != (folder == "top/eight-0") {

@@ -1,6 +1,6 @@
 //go:build long && unix
 
-package cmd
+package cmd_test
 
 import (
 	"math/rand/v2"
@@ -18,15 +18,15 @@ func TestACopyGetsOneVerdictHoweverItIsNamed(t *testing.T) {
 		repo, partition := copyOfPartition(t, random)
 		damage := damageOneFile(t, random, partition)
 		archive := repo + ".tar"
-		tarOf(t, archive, repo)
+		packLogDir(t, archive, repo)
 		for _, command := range commands {
-			want, _ := exitAndOutput(t, command, partition)
+			want, _ := exitAndOutputOn(t, command, partition)
 			if want != 0 {
 				failing++
 			}
 			redate(t, random, repo)
 			for _, name := range []string{partition, filepath.Dir(partition), repo, archive} {
-				if got, out := exitAndOutput(t, command, name); got != want {
+				if got, out := exitAndOutputOn(t, command, name); got != want {
 					t.Errorf("seed %d, %s: %v %s exits with %d, but with %d for the partition:\n%s", seed, damage, command, name, got, want, out)
 				}
 			}

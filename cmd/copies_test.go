@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/sanity"
@@ -95,9 +96,9 @@ func damageOneFile(t *testing.T, random *rand.Rand, partition string) string {
 	return fmt.Sprintf("%s %s at %d", filepath.Base(file), how, at)
 }
 
-func exitAndOutput(t *testing.T, command []string, path string) (int, string) {
+func exitAndOutputOn(t *testing.T, command []string, path string) (int, string) {
 	var out bytes.Buffer
-	code := Run(t.Context(), append(slices.Clip(command), path), Streams{Out: &out, Err: &out})
+	code := cmd.Run(t.Context(), append(slices.Clip(command), path), cmd.Streams{Out: &out, Err: &out})
 	return code, out.String()
 }
 
@@ -131,10 +132,10 @@ func TestFileDatesDoNotDecideWhetherALogDirPasses(t *testing.T) {
 				putFile(t, file, nil)
 			}
 		}
-		want, _ := exitAndOutput(t, []string{"sanity-check", "--only", "records-missing"}, logDir)
+		want, _ := exitAndOutputOn(t, []string{"sanity-check", "--only", "records-missing"}, logDir)
 		for range 4 {
 			redate(t, random, logDir)
-			if got, out := exitAndOutput(t, []string{"sanity-check", "--only", "records-missing"}, logDir); got != want {
+			if got, out := exitAndOutputOn(t, []string{"sanity-check", "--only", "records-missing"}, logDir); got != want {
 				t.Errorf("seed %d: exit %d, but %d with other dates:\n%s", seed, got, want, out)
 			}
 		}
@@ -178,7 +179,7 @@ func TestACopyThatEndsInsideABatchFailsEveryCommand(t *testing.T) {
 		}
 		for _, command := range commands {
 			for _, name := range []string{log, partition} {
-				if code, out := exitAndOutput(t, command, name); code == 0 {
+				if code, out := exitAndOutputOn(t, command, name); code == 0 {
 					t.Errorf("seed %d: %v %s exits with 0:\n%s", seed, command, name, out)
 				}
 			}
@@ -200,7 +201,7 @@ func TestCopiesOfRealPartitionsPass(t *testing.T) {
 			}
 		}
 		for _, command := range [][]string{{"sanity-check"}, {"rebuild-index", "--only-damaged"}} {
-			if code, out := exitAndOutput(t, command, filepath.Dir(partition)); code != 0 {
+			if code, out := exitAndOutputOn(t, command, filepath.Dir(partition)); code != 0 {
 				t.Errorf("%v of %s exits with %d:\n%s", command, p, code, out)
 			}
 		}
@@ -216,7 +217,7 @@ func TestRebuildLeavesNoHalfTrimmedSegmentInACopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, command := range [][]string{{"rebuild-index", "--only-damaged", "--in-place"}, {"sanity-check"}} {
-		if code, out := exitAndOutput(t, command, partition); code != 0 {
+		if code, out := exitAndOutputOn(t, command, partition); code != 0 {
 			t.Fatalf("%v exits with %d:\n%s", command, code, out)
 		}
 	}
@@ -283,7 +284,7 @@ func TestWhatACopyProvesDecidesTheExitCode(t *testing.T) {
 			var said strings.Builder
 			for command, want := range c.want {
 				for _, name := range []string{partition, filepath.Dir(partition)} {
-					code, out := exitAndOutput(t, strings.Fields(command), name)
+					code, out := exitAndOutputOn(t, strings.Fields(command), name)
 					if code != want {
 						t.Errorf("%s %s exits with %d, want %d:\n%s", command, name, code, want, out[max(0, len(out)-900):])
 					}
@@ -305,7 +306,7 @@ func TestAdviceForASingleBadBatch(t *testing.T) {
 		batch[position] += 12
 		file := filepath.Join(t.TempDir(), "batch.bin")
 		putFile(t, file, batch)
-		code, out := exitAndOutput(t, []string{"sanity-check"}, file)
+		code, out := exitAndOutputOn(t, []string{"sanity-check"}, file)
 		if code != 3 || !strings.Contains(out, want) || !strings.Contains(out, "--baseline") || strings.Contains(out, "salvage") {
 			t.Errorf("byte %d: exit %d:\n%s", position, code, out)
 		}

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -16,10 +18,10 @@ func TestAnswerOfALookupStaysInView(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
 	t.Chdir(filepath.Join(fixture.Root(), "example"))
 	var out bytes.Buffer
-	screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-	Run(t.Context(), strings.Fields("lookup --progress never --timestamp 2026-12-25T00:56:24.284Z orders-1"), Streams{Out: screen, Err: screen})
+	screen := ui.Screen{Writer: &out, Columns: terminal.Columns, Rows: terminal.Rows}
+	cmd.Run(t.Context(), strings.Fields("lookup --progress never --timestamp 2026-12-25T00:56:24.284Z orders-1"), cmd.Streams{Out: screen, Err: screen})
 	_, below, found := strings.Cut(out.String(), "the record at offset 200")
-	if !found || strings.Count(below, "\n") >= screenRows {
+	if !found || strings.Count(below, "\n") >= terminal.Rows {
 		t.Errorf("the answer is not in view:\n%s", &out)
 	}
 }
@@ -37,10 +39,10 @@ func TestDamageStaysInView(t *testing.T) {
 		"index --format table orders-0":           `260\.timeindex +3 +0 +0`,
 	} {
 		var out bytes.Buffer
-		screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-		Run(t.Context(), strings.Fields(line+" --progress never"), Streams{Out: screen, Err: screen})
+		screen := ui.Screen{Writer: &out, Columns: terminal.Columns, Rows: terminal.Rows}
+		cmd.Run(t.Context(), strings.Fields(line+" --progress never"), cmd.Streams{Out: screen, Err: screen})
 		rows := strings.Split(out.String(), "\n") // the last one is for the prompt
-		visible := strings.Join(rows[max(0, len(rows)-screenRows):], "\n")
+		visible := strings.Join(rows[max(0, len(rows)-terminal.Rows):], "\n")
 		answerHasEffect := strings.HasPrefix(line, "lookup")
 		if strings.Contains(visible, "effect: lookups of offsets 128 to 259") == answerHasEffect {
 			t.Errorf("%s: the effect isn't in view exactly once:\n%s", line, visible)
@@ -63,10 +65,10 @@ func TestDumpEndsWithThePlaceOfTheDamage(t *testing.T) {
 	putFile(t, log, data)
 	for _, args := range []string{log, ".", "--limit 1 " + log, "--only-damaged .", "-f table --print-data-log .", "-f json " + log} {
 		var out bytes.Buffer
-		screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-		Run(t.Context(), strings.Fields("dump --progress never "+args), Streams{Out: screen, Err: screen})
+		screen := ui.Screen{Writer: &out, Columns: terminal.Columns, Rows: terminal.Rows}
+		cmd.Run(t.Context(), strings.Fields("dump --progress never "+args), cmd.Streams{Out: screen, Err: screen})
 		rows := strings.Split(out.String(), "\n")
-		visible := strings.Join(rows[max(0, len(rows)-screenRows):], "\n")
+		visible := strings.Join(rows[max(0, len(rows)-terminal.Rows):], "\n")
 		if strings.Count(visible, "position 0 (offsets 0") != 1 {
 			t.Errorf("dump %s ends with:\n%s", args, visible)
 		}
@@ -82,8 +84,8 @@ func TestDamagedLogHasAnEffectOnTheTerminal(t *testing.T) {
 	putFile(t, log, data)
 	for _, command := range []string{"dump", "index", "lookup --offset 0"} {
 		var out bytes.Buffer
-		screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-		Run(t.Context(), append(strings.Fields(command+" --progress never"), log), Streams{Out: screen, Err: screen})
+		screen := ui.Screen{Writer: &out, Columns: terminal.Columns, Rows: terminal.Rows}
+		cmd.Run(t.Context(), append(strings.Fields(command+" --progress never"), log), cmd.Streams{Out: screen, Err: screen})
 		if !regexp.MustCompile(`(?s)error batch-crc-mismatch: .*\n  effect: `).Match(out.Bytes()) {
 			t.Errorf("%s:\n%s", command, &out)
 		}
@@ -99,8 +101,8 @@ func TestEndsThatACrashLeftHaveAnEffectOnTheTerminal(t *testing.T) {
 	const log = "orders-1/00000000000000000264.log"
 	putFile(t, log, append(contentOf(t, log), make([]byte, 4096)...))
 	var out bytes.Buffer
-	screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-	Run(t.Context(), []string{"index", "--progress", "never", log}, Streams{Out: screen, Err: screen})
+	screen := ui.Screen{Writer: &out, Columns: terminal.Columns, Rows: terminal.Rows}
+	cmd.Run(t.Context(), []string{"index", "--progress", "never", log}, cmd.Streams{Out: screen, Err: screen})
 	if !regexp.MustCompile(`(?s)warning log-zero-tail: .*effect: startup cuts off the zeros`).Match(out.Bytes()) {
 		t.Error(&out)
 	}

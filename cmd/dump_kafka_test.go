@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -13,7 +14,7 @@ import (
 func run(t *testing.T, args ...string) (stdout, stderr []byte, code int) {
 	t.Helper()
 	var out, errOut bytes.Buffer
-	code = Run(t.Context(), args, Streams{In: bytes.NewReader(nil), Out: &out, Err: &errOut})
+	code = cmd.Run(t.Context(), args, cmd.Streams{In: bytes.NewReader(nil), Out: &out, Err: &errOut})
 	return out.Bytes(), errOut.Bytes(), code
 }
 

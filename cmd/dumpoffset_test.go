@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -21,7 +22,7 @@ func TestDumpOffsetFindsExactlyTheRecordsOfAWholeDump(t *testing.T) {
 		dump := func(flags ...string) (int, string) {
 			var out bytes.Buffer
 			args := append([]string{"dump", filepath.Join(dir, partition)}, flags...)
-			code := Run(t.Context(), args, Streams{Out: &out, Err: io.Discard})
+			code := cmd.Run(t.Context(), args, cmd.Streams{Out: &out, Err: io.Discard})
 			return code, out.String()
 		}
 		_, listed := dump("-f", `%o\n`)

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -28,7 +29,7 @@ func TestInterruptedOutputEndsWithALine(t *testing.T) {
 	out := &interrupting{end: cancel}
 	var stderr bytes.Buffer
 	args := []string{"salvage", "--records", "0-", fixture.Copy(t, "kafka-4.4.0/closed/many-0")}
-	if got := Run(ctx, args, Streams{Out: out, Err: &stderr}); got != exitInterrupted || stderr.Len() > 0 {
+	if got := cmd.Run(ctx, args, cmd.Streams{Out: out, Err: &stderr}); got != exitInterrupted || stderr.Len() > 0 {
 		t.Fatalf("exit status %d; %s", got, &stderr)
 	}
 	lines := strings.SplitAfter(out.String(), "\n")

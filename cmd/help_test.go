@@ -7,27 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 )
-
-// The size of a terminal that nobody has resized. Its last row is for the prompt.
-const (
-	screenColumns = 80
-	screenRows    = 23
-)
-
-func checkFitsScreen(t *testing.T, name, screen string, rows int) {
-	t.Helper()
-	lines := strings.Split(strings.TrimSuffix(screen, "\n"), "\n")
-	if rows > 0 && len(lines) > rows {
-		t.Errorf("%s has %d lines, and room for %d:\n%s", name, len(lines), rows, screen)
-	}
-	for _, line := range lines {
-		if text.Width(line) > screenColumns {
-			t.Errorf("%s has a line of %d columns: %s", name, text.Width(line), line)
-		}
-	}
-}
 
 func helpOf(t *testing.T, args ...string) string {
 	t.Helper()
@@ -51,8 +32,8 @@ func TestHelpFitsAndIsComplete(t *testing.T) {
 		words := strings.Fields(c.CommandPath())[1:]
 		summary := helpOf(t, append(words, "-h")...)
 		full := helpOf(t, append(words, "--help")...)
-		checkFitsScreen(t, c.CommandPath()+" -h", summary, screenRows)
-		checkFitsScreen(t, c.CommandPath()+" --help", full, 0)
+		terminal.CheckFits(t, c.CommandPath()+" -h", summary, terminal.Rows)
+		terminal.CheckFits(t, c.CommandPath()+" --help", full, 0)
 		if c.Name() != "help" && !strings.Contains(summary, "\nExamples:\n") {
 			t.Errorf("%s -h has no examples", c.CommandPath())
 		}

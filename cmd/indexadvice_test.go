@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -14,21 +14,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// verdict is the last object of status.
-type verdict struct {
+// statusAnswer is the last object of status.
+type statusAnswer struct {
 	Start, Command string
 	Problems       int
 }
 
-func verdictOn(t *testing.T, args ...string) (v verdict) {
+func verdictOn(t *testing.T, args ...string) (v statusAnswer) {
 	t.Helper()
 	var out, notes bytes.Buffer
-	Run(t.Context(), append([]string{"status", "-f", "json"}, args...), Streams{Out: &out, Err: &notes})
+	cmd.Run(t.Context(), append([]string{"status", "-f", "json"}, args...), cmd.Streams{Out: &out, Err: &notes})
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &v); err != nil {
 		t.Fatal(err, &notes)
@@ -39,7 +40,7 @@ func verdictOn(t *testing.T, args ...string) (v verdict) {
 func mustDo(t *testing.T, command string) {
 	t.Helper()
 	var out bytes.Buffer
-	if code := Run(t.Context(), strings.Fields(command)[1:], Streams{Out: &out, Err: &out}); code != 0 {
+	if code := cmd.Run(t.Context(), strings.Fields(command)[1:], cmd.Streams{Out: &out, Err: &out}); code != 0 {
 		t.Fatalf("%s: exit %d:\n%s", command, code, &out)
 	}
 }

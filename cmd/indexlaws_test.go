@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -36,7 +37,7 @@ func faultsIn(t *testing.T, dir string) map[string][]finding.Code {
 func nextCommand(t *testing.T, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
-	Run(t.Context(), args, Streams{Out: &out, Err: &out})
+	cmd.Run(t.Context(), args, cmd.Streams{Out: &out, Err: &out})
 	rows := 0
 	for line := range strings.SplitSeq(strings.TrimSpace(out.String()), "\n") {
 		rows += max(1, (utf8.RuneCountInString(line)+99)/100)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // cancelling interrupts a run at its nth read.
@@ -66,7 +67,7 @@ func TestInterruptedCheckPrintsWhatItFound(t *testing.T) {
 		shown := false
 		for reads := 0; ; reads += 7 {
 			said, code := interruptedAt(t, reads, c.construct, append(c.flags, dir)...)
-			if code != exitInterrupted {
+			if code != outcome.Interrupted.ExitCode() {
 				break
 			}
 			if shown = shown || found.MatchString(said); allClear.MatchString(said) {

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -17,12 +19,12 @@ import (
 func rowsInView(t *testing.T, line string) string {
 	t.Helper()
 	t.Setenv("NO_COLOR", "1")
-	screen := terminalScreen(t, screenColumns, func(tty io.Writer) {
-		Run(t.Context(), strings.Fields(line+" --progress never"), Streams{Out: tty, Err: tty})
+	screen := terminalScreen(t, terminal.Columns, func(tty io.Writer) {
+		cmd.Run(t.Context(), strings.Fields(line+" --progress never"), cmd.Streams{Out: tty, Err: tty})
 	})
 	rows := strings.Split(strings.TrimSuffix(screen, "\n"), "\n")
 	for _, row := range rows {
-		if text.Width(row) > screenColumns && !strings.HasPrefix(row, "next:") {
+		if text.Width(row) > terminal.Columns && !strings.HasPrefix(row, "next:") {
 			t.Errorf("%s: this row is too wide: %s", line, row)
 		}
 	}

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -28,7 +29,7 @@ func TestCommandsKnowAllKinds(t *testing.T) {
 		refusal := logdir.Disk.Head(path).Unreadable() // what commands say about this content in an unknown file
 		for _, args := range [][]string{{"dump"}, {"sanity-check"}, {"report", "--out", filepath.Join(t.TempDir(), "report.tar.gz")}} {
 			var out bytes.Buffer
-			code := Run(t.Context(), append(args, path), Streams{Out: &out, Err: &out})
+			code := cmd.Run(t.Context(), append(args, path), cmd.Streams{Out: &out, Err: &out})
 			said := out.String()
 			isUnknown := strings.Contains(said, refusal) || strings.Contains(said, "no decoder")
 			if code == exitUsage || isUnknown {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -27,7 +28,7 @@ func TestLeadersFromAPipeOrWithoutTheFlag(t *testing.T) {
 	fmt.Fprint(w, leaders)
 	w.Close()
 	var out strings.Builder
-	Run(t.Context(), []string{"status", "--leaders", fmt.Sprint("/dev/fd/", r.Fd()), "data"}, Streams{Out: &out, Err: &out})
+	cmd.Run(t.Context(), []string{"status", "--leaders", fmt.Sprint("/dev/fd/", r.Fd()), "data"}, cmd.Streams{Out: &out, Err: &out})
 	if said := out.String(); strings.Contains(said, "/dev/fd") || !strings.Contains(said, "--leaders topics.txt data") {
 		t.Error(said)
 	}

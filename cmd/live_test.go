@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -51,7 +52,7 @@ func TestFilesThatGoMeanwhile(t *testing.T) {
 					path := locktest.Partition(t, live, files)
 					var out bytes.Buffer
 					messages := &meanwhile{do: func() { locktest.Remove(t, filepath.Join(path, c.goes)) }}
-					code := Run(t.Context(), append(c.args, quiet, path), Streams{Out: &out, Err: messages})
+					code := cmd.Run(t.Context(), append(c.args, quiet, path), cmd.Streams{Out: &out, Err: messages})
 					read := strings.Contains(out.String(), c.goes) && !strings.Contains(messages.String(), c.goes)
 					want := exitFailed
 					if live {

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"archive/zip"
@@ -13,6 +13,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -55,7 +56,7 @@ func TestNothingBelowAPathIsPassedOver(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		code := Run(t.Context(), []string{"sanity-check", "--quiet", "--fail-on", "warning", top}, Streams{Out: &out, Err: &out})
+		code := cmd.Run(t.Context(), []string{"sanity-check", "--quiet", "--fail-on", "warning", top}, cmd.Streams{Out: &out, Err: &out})
 		if code == 0 || !regexp.MustCompile(regexp.QuoteMeta(file)+"(,|\n|  )").MatchString(out.String()) || strings.Contains(out.String(), "healthy") {
 			t.Errorf("seed %d, %s: exit %d:\n%s", seed, file, code, &out)
 		}
@@ -73,7 +74,7 @@ func TestOtherCommandsNameWhatTheyLeaveOut(t *testing.T) {
 	}
 	for _, command := range []string{"status", "recovery", "transactions"} {
 		var out, notes bytes.Buffer
-		Run(t.Context(), []string{command, "fixtures"}, Streams{Out: &out, Err: &notes})
+		cmd.Run(t.Context(), []string{command, "fixtures"}, cmd.Streams{Out: &out, Err: &notes})
 		if !strings.Contains(notes.String(), "weren't checked: 00000000000000000000.log") || !strings.Contains(notes.String(), "case.tgz") {
 			t.Errorf("%s: %s", command, &notes)
 		}
@@ -89,7 +90,7 @@ func TestALooseFolderIsNoPartitionOfABroker(t *testing.T) {
 		}
 		ask := func(command string) (out, notes string) {
 			var stdout, stderr bytes.Buffer
-			Run(t.Context(), []string{command, "top"}, Streams{Out: &stdout, Err: &stderr})
+			cmd.Run(t.Context(), []string{command, "top"}, cmd.Streams{Out: &stdout, Err: &stderr})
 			out, _, _ = strings.Cut(stdout.String(), "The disk that holds") // its free space changes
 			return out, stderr.String()
 		}
@@ -123,7 +124,7 @@ func TestAZipFileIsChecked(t *testing.T) {
 		putFile(t, file, packed.Bytes())
 		for _, paths := range [][]string{{"top"}, {"top", file}} {
 			var out bytes.Buffer
-			Run(t.Context(), append([]string{"sanity-check"}, paths...), Streams{Out: &out, Err: &out})
+			cmd.Run(t.Context(), append([]string{"sanity-check"}, paths...), cmd.Streams{Out: &out, Err: &out})
 			if strings.Contains(out.String(), "file-unread") || !garbageOnce.MatchString(out.String()) {
 				t.Errorf("%v:\n%s", paths, &out)
 			}

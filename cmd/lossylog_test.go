@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 // This file generates a partition with up to four faults, and keeps the truth about what they have destroyed.
 
@@ -48,8 +48,8 @@ const (
 	destroyed
 )
 
-// drawLog returns a log in the notation. With transactions, some segments may still have none.
-func drawLog(random *rand.Rand, compacted, transactional bool) string {
+// drawLossyLog returns a log in the notation. With transactions, some segments may still have none.
+func drawLossyLog(random *rand.Rand, compacted, transactional bool) string {
 	segments := make([]string, 3+random.IntN(3))
 	for i := range segments {
 		parts := []string{"a", "aa", "b.."}
@@ -90,7 +90,7 @@ func newLossyLog(t *testing.T, seed uint64) *lossyLog {
 	purged := seed&4 != 0
 	l.crashed = seed&8 != 0
 	l.isPlain = !l.compacted && !transactional
-	picture := drawLog(l.random, l.compacted, transactional)
+	picture := drawLossyLog(l.random, l.compacted, transactional)
 	l.write(notation.Parse(picture).Encode(buildBatch))
 	if l.compacted {
 		l.checkpoint("cleaner", l.newest().Layout.BaseOffset)

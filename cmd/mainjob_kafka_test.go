@@ -1,6 +1,6 @@
 //go:build kafka && linux
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"

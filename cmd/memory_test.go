@@ -5,13 +5,15 @@ import (
 	"runtime"
 	"testing"
 	"weak"
+
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // A program may call Run any number of times.
 func TestRunKeepsNothingOfItsCaller(t *testing.T) {
 	in := new(io.LimitedReader)
 	kept := weak.Make(in)
-	if code := Run(t.Context(), []string{"version"}, Streams{In: in, Out: io.Discard, Err: io.Discard}); code != exitOK {
+	if code := Run(t.Context(), []string{"version"}, Streams{In: in, Out: io.Discard, Err: io.Discard}); code != outcome.Fine.ExitCode() {
 		t.Fatalf("exit %d", code)
 	}
 	runtime.GC()

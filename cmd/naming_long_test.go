@@ -1,6 +1,6 @@
 //go:build long && unix
 
-package cmd
+package cmd_test
 
 import (
 	"errors"
@@ -68,7 +68,7 @@ func TestFindingsDoNotDependOnTheName(t *testing.T) {
 			harm(t, random, filepath.Join(dir, name))
 		}
 		archive := filepath.Join(t.TempDir(), "data.tar")
-		tarOf(t, archive, dir)
+		packLogDir(t, archive, dir)
 		pattern, _ := filepath.Glob(filepath.Join(dir, "*[a-z]-[01]"))
 		everything, _ := filepath.Glob(filepath.Join(dir, "[^.]*"))
 		some := slices.DeleteFunc(slices.Clone(everything), func(path string) bool { return strings.Contains(path, logdir.MetadataTopic) })

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"archive/tar"
@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -21,7 +22,7 @@ import (
 func saidAbout(t *testing.T, partition, logDir string, args ...string) []string {
 	t.Helper()
 	var out, notes bytes.Buffer
-	code := Run(t.Context(), slices.Concat(strings.Fields(args[0]), args[1:], []string{"-f", "json"}), Streams{Out: &out, Err: &notes})
+	code := cmd.Run(t.Context(), slices.Concat(strings.Fields(args[0]), args[1:], []string{"-f", "json"}), cmd.Streams{Out: &out, Err: &notes})
 	lacksLog := code == exitFailed && strings.Contains(notes.String(), "without a .log")
 	lacksEvidence := code == exitFailed && strings.Contains(out.String(), `"start":"later"`)
 	if code != exitOK && code != exitDamage && !lacksLog && !lacksEvidence {
@@ -44,8 +45,8 @@ func saidAbout(t *testing.T, partition, logDir string, args ...string) []string 
 	return said
 }
 
-// tarOf packs a log dir without the preallocated indexes of its metadata log.
-func tarOf(t *testing.T, archive, dir string) {
+// packLogDir packs a log dir without the preallocated indexes of its metadata log.
+func packLogDir(t *testing.T, archive, dir string) {
 	t.Helper()
 	indexes, _ := filepath.Glob(filepath.Join(dir, "__cluster_metadata-0", "*index"))
 	for _, index := range indexes {
@@ -98,7 +99,7 @@ func TestEverySpellingLeadsToTheLogDir(t *testing.T) {
 			args = append(args, matches...)
 		}
 		var out bytes.Buffer
-		if code := Run(t.Context(), args, Streams{Out: &out, Err: &out}); code != 0 || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), c.want) {
+		if code := cmd.Run(t.Context(), args, cmd.Streams{Out: &out, Err: &out}); code != 0 || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), c.want) {
 			t.Errorf("in %s, %s: exit %d, want %q:\n%s", c.in, c.command, code, c.want, &out)
 		}
 	}
@@ -112,7 +113,7 @@ func TestEverySpellingLeadsToTheLogDir(t *testing.T) {
 	}
 	for _, command := range []string{"repair link data/many-0 --apply --keep-in kept", "sanity-check data"} {
 		var out bytes.Buffer
-		if code := Run(t.Context(), strings.Fields(command), Streams{Out: &out, Err: &out}); code != 0 {
+		if code := cmd.Run(t.Context(), strings.Fields(command), cmd.Streams{Out: &out, Err: &out}); code != 0 {
 			t.Errorf("%s: exit %d:\n%s", command, code, &out)
 		}
 	}

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"archive/zip"
@@ -24,7 +24,7 @@ func packInPlace(t *testing.T, random *rand.Rand, dir string) string {
 	t.Helper()
 	extension := []string{".tar", ".tgz", ".zip", ".bin"}[random.IntN(4)]
 	archive := dir + extension
-	tarOf(t, archive, dir)
+	packLogDir(t, archive, dir)
 	var packed bytes.Buffer
 	var err error
 	switch extension {
@@ -104,8 +104,8 @@ func TestAnInnerArchiveBesideALogDir(t *testing.T) {
 	if err := os.RemoveAll("outer/data/b-0"); err != nil {
 		t.Fatal(err)
 	}
-	tarOf(t, "outer/backup.tar", "backup")
-	tarOf(t, "outer.tar", "outer")
+	packLogDir(t, "outer/backup.tar", "backup")
+	packLogDir(t, "outer.tar", "outer")
 	expectOutput(t, 1, `(?s)skipped \(backup.tar\).*Don.t start a broker`, "recovery", "outer.tar")
 	expectOutput(t, 3, "b-0", "status", "outer.tar/backup.tar")
 	expectOutput(t, 3, "batch-crc-mismatch", "sanity-check", "--topic", "b", "outer.tar")
@@ -117,15 +117,15 @@ func TestInnerArchivesThatAreNoLogDirs(t *testing.T) {
 	smallLogDir(t, "data")
 	saved(t, "outer/README.txt", nil)
 	expectOutput(t, 0, "", "report", "--topic", "a", "data", "--out", "outer/report.tar.gz")
-	tarOf(t, "outer.tar", "outer")
+	packLogDir(t, "outer.tar", "outer")
 	expectOutput(t, 0, "is a support bundle", "sanity-check", "outer.tar")
 
-	tarOf(t, "outer/data.tar", "data")
-	tarOf(t, "outer.tar", "outer")
+	packLogDir(t, "outer/data.tar", "data")
+	packLogDir(t, "outer.tar", "outer")
 	expectOutput(t, 1, "report.tar.gz.kafsck-report is a support bundle", "status", "outer.tar")
 
 	putFile(t, "outer/report.tar.gz", contentOf(t, "outer/report.tar.gz")[:100])
-	tarOf(t, "outer.tar", "outer")
+	packLogDir(t, "outer.tar", "outer")
 	for _, command := range []string{"sanity-check", "recovery"} {
 		expectOutput(t, 1, "cut short", command, "--topic", "a", "outer.tar")
 	}
@@ -151,7 +151,7 @@ func TestAListOfLogDirsIsSeveralPaths(t *testing.T) {
 	for dir, value := range map[string]string{"top/d1": "first", "top/d2": "second", "top/d1,d3": "comma"} {
 		saved(t, dir+"/t-0/"+logdir.FileName(0, logdir.KindLog), batchtest.NewBatch(0, 1000, batchtest.KV("k", value)).Encode())
 	}
-	tarOf(t, "top.tar", "top")
+	packLogDir(t, "top.tar", "top")
 	for list, want := range map[string]string{
 		"top/d1,top/d2": "first second ", "top/d1, top/d2,": "first second ", "top.tar/d2,top.tar/d1": "second first ",
 		"top/d1,d3": "comma ", "top.tar/d1,d3": "comma ",
@@ -168,9 +168,9 @@ func TestFiltersChooseWithinAFolderOfArchives(t *testing.T) {
 	smallLogDir(t, "data")
 	saved(t, "whole/README.txt", nil)
 	saved(t, "single/README.txt", nil)
-	tarOf(t, "whole/data.tar", "data")
-	tarOf(t, "single/a-0.tar", "data/a-0")
-	tarOf(t, "single/b-0.tar", "data/b-0")
+	packLogDir(t, "whole/data.tar", "data")
+	packLogDir(t, "single/a-0.tar", "data/a-0")
+	packLogDir(t, "single/b-0.tar", "data/b-0")
 	for _, folder := range []string{"whole", "single"} {
 		for _, filter := range []string{"--topic=a", "--topic=a-0", "--partition=a-0"} {
 			expectOutput(t, 0, "healthy within your selection", "sanity-check", filter, folder)

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
@@ -39,7 +40,7 @@ func kafsckOn(t *testing.T, dir, line string) (code int, said string) {
 		args[i] = strings.NewReplacer("DIR", dir, "OUT", filepath.Join(t.TempDir(), "out")).Replace(args[i])
 	}
 	var out bytes.Buffer
-	code = Run(t.Context(), args, Streams{Out: &out, Err: &out})
+	code = cmd.Run(t.Context(), args, cmd.Streams{Out: &out, Err: &out})
 	return code, out.String()
 }
 

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"context"
@@ -11,8 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
@@ -29,13 +31,13 @@ type outageScreen struct {
 
 func runOnScreen(ctx context.Context, command string, args []string) outageScreen {
 	var out strings.Builder
-	terminal := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows + 1}
-	Run(ctx, slices.Concat([]string{command, "--progress=never", "--color=never"}, args), Streams{Out: terminal, Err: terminal})
+	screen := ui.Screen{Writer: &out, Columns: terminal.Columns, Rows: terminal.Rows + 1}
+	cmd.Run(ctx, slices.Concat([]string{command, "--progress=never", "--color=never"}, args), cmd.Streams{Out: screen, Err: screen})
 	s := outageScreen{command: command + " " + strings.Join(args, " ")}
 	for line := range strings.SplitSeq(strings.TrimSuffix(out.String(), "\n"), "\n") {
 		letters := []rune(line)
-		for ; len(letters) > screenColumns; letters = letters[screenColumns:] {
-			s.rows = append(s.rows, string(letters[:screenColumns]))
+		for ; len(letters) > terminal.Columns; letters = letters[terminal.Columns:] {
+			s.rows = append(s.rows, string(letters[:terminal.Columns]))
 		}
 		s.rows = append(s.rows, string(letters))
 	}
@@ -44,7 +46,7 @@ func runOnScreen(ctx context.Context, command string, args []string) outageScree
 
 func (s outageScreen) all() string { return strings.Join(s.rows, "\n") }
 func (s outageScreen) visible() string {
-	return strings.Join(s.rows[max(0, len(s.rows)-screenRows):], "\n")
+	return strings.Join(s.rows[max(0, len(s.rows)-terminal.Rows):], "\n")
 }
 
 // keepsInView fails unless the answer is visible, and also the next command if there is one.
@@ -68,7 +70,7 @@ var answerLines = map[facts.When]string{
 func checkOutageScreens(ctx context.Context, t *testing.T, args ...string) (statusScreen, plan outageScreen) {
 	t.Helper()
 	var objects, complaints strings.Builder
-	Run(ctx, append([]string{"status", "--format=json"}, args...), Streams{Out: &objects, Err: &complaints})
+	cmd.Run(ctx, append([]string{"status", "--format=json"}, args...), cmd.Streams{Out: &objects, Err: &complaints})
 	lines := strings.Split(strings.TrimSpace(objects.String()), "\n")
 	var want status.Object
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &want); err != nil {
@@ -99,7 +101,7 @@ func checkImage(t *testing.T, root string, logDirs ...string) {
 	t.Chdir(root)
 	screen, plan := checkOutageScreens(ctx, t, logDirs...)
 	checkSameNextCommand(ctx, t, logDirs...)
-	checkFitsScreen(t, screen.command, screen.all(), screenRows)
+	terminal.CheckFits(t, screen.command, screen.all(), terminal.Rows)
 	if problem := `  (partition|where)  +(damage|if started) `; regexp.MustCompile("(?m)^" + problem).MatchString(plan.all()) {
 		plan.keepsInView(t, problem)
 	}
@@ -176,7 +178,7 @@ func checkGenerated(t *testing.T, s *scenes.Scene, problems int) {
 	checkSameNextCommand(s.Context(), t, "data")
 	// Only a command that names every partition may be too long.
 	if problems <= 3 || !strings.Contains(screen.all(), "--accept-loss") {
-		checkFitsScreen(t, screen.command, screen.all(), screenRows)
+		terminal.CheckFits(t, screen.command, screen.all(), terminal.Rows)
 	}
 	if !regexp.MustCompile(`(?m)^  orders-\d+ +(missing data|missing end|zeroed block|wrong \.index) `).MatchString(plan.all()) {
 		t.Errorf("the plan doesn't say what is wrong:\n%s", plan.all())
@@ -187,7 +189,7 @@ func checkGenerated(t *testing.T, s *scenes.Scene, problems int) {
 		}
 	}
 	// Each partition takes a row of a table, and a part of a row in each command.
-	if most := 2*screenRows + 2*problems; len(plan.rows) > most {
+	if most := 2*terminal.Rows + 2*problems; len(plan.rows) > most {
 		t.Errorf("the plan has more than %d rows:\n%s", most, plan.all())
 	}
 }
@@ -203,7 +205,7 @@ func TestStatusListsTheRecordsOfLostLogStartsIfTheyFit(t *testing.T) {
 				s.Must(os.WriteFile(fmt.Sprintf("data/orders-%d/leader-epoch-checkpoint", i), []byte("0\n1\n0 2\n"), 0o644))
 			}
 			screen := runOnScreen(s.Context(), "status", []string{"data"})
-			checkFitsScreen(t, screen.command, screen.all(), screenRows)
+			terminal.CheckFits(t, screen.command, screen.all(), terminal.Rows)
 			for _, part := range []string{"before offset 2 (until", "--accept-log-start orders-"} {
 				if got := strings.Count(screen.all(), part); got != listed {
 					t.Errorf("%q appears %d times, want %d:\n%s", part, got, listed, screen.all())

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 // This file requires that each command answers its own question first, however many other faults there are.
 

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -32,7 +33,7 @@ func TestAnArchiveIsADirectory(t *testing.T) {
 	answers := func(t *testing.T) (all []string) {
 		for _, line := range []string{"sanity-check -f json", "sanity-check -f sarif", "dump -f json", "index -f json", "transactions -f json"} {
 			var out bytes.Buffer
-			code := Run(t.Context(), append(strings.Fields(line), "copy"), Streams{Out: &out, Err: &out})
+			code := cmd.Run(t.Context(), append(strings.Fields(line), "copy"), cmd.Streams{Out: &out, Err: &out})
 			all = append(all, out.String(), text.Int(code))
 		}
 		return all

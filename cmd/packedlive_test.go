@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"archive/tar"
@@ -13,6 +13,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
@@ -25,7 +26,7 @@ const (
 
 func runOnArchive(t *testing.T, line string, archive []byte) (said string, exit int) {
 	var out bytes.Buffer
-	exit = Run(t.Context(), append(strings.Fields(line), "-"), Streams{In: bytes.NewReader(archive), Out: &out, Err: &out})
+	exit = cmd.Run(t.Context(), append(strings.Fields(line), "-"), cmd.Streams{In: bytes.NewReader(archive), Out: &out, Err: &out})
 	return out.String(), exit
 }
 

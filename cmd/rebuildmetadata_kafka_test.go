@@ -1,6 +1,6 @@
 //go:build kafka && unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -31,7 +31,7 @@ func TestClusterComesBack(t *testing.T) {
 	up.Kill()
 	const metadataLog = "__cluster_metadata-0"
 	cut := func(dir, partition string, from func(*recordbatch.Batch) bool) {
-		cutLog(t, filepath.Join(dir, partition, "00000000000000000000.log"), from)
+		cutLogBefore(t, filepath.Join(dir, partition, "00000000000000000000.log"), from)
 	}
 	// With all replicas in sync and killed, the replica that registers last would
 	// lead.
@@ -89,8 +89,8 @@ func remove(t *testing.T, path string) {
 	}
 }
 
-// cutLog truncates a log before the first batch for which from returns true.
-func cutLog(t *testing.T, file string, from func(*recordbatch.Batch) bool) {
+// cutLogBefore truncates a log before the first batch for which from returns true.
+func cutLogBefore(t *testing.T, file string, from func(*recordbatch.Batch) bool) {
 	t.Helper()
 	data, err := os.ReadFile(file)
 	if err != nil {

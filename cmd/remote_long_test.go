@@ -1,6 +1,6 @@
 //go:build long && unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -48,7 +49,7 @@ func replicaWithOtherRolls(t *testing.T, random *rand.Rand, folder string) (dir 
 func committedOffsets(t *testing.T, path string) []string {
 	t.Helper()
 	var out, notes bytes.Buffer
-	if code := Run(t.Context(), []string{"dump", "--committed", "-f", `%o\n`, path}, Streams{Out: &out, Err: &notes}); code != 0 {
+	if code := cmd.Run(t.Context(), []string{"dump", "--committed", "-f", `%o\n`, path}, cmd.Streams{Out: &out, Err: &notes}); code != 0 {
 		t.Errorf("%s: exit %d: %s", path, code, &notes)
 	}
 	return slices.Compact(slices.Sorted(strings.Lines(out.String())))

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -17,7 +18,7 @@ import (
 // withInput runs a command line that reads its standard input.
 func withInput(t *testing.T, in []byte, args ...string) (code int, said string) {
 	var out bytes.Buffer
-	code = Run(t.Context(), args, Streams{In: bytes.NewReader(in), Out: &out, Err: &out})
+	code = cmd.Run(t.Context(), args, cmd.Streams{In: bytes.NewReader(in), Out: &out, Err: &out})
 	return code, out.String()
 }
 

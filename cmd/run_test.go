@@ -1,10 +1,8 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // The documented exit codes.
@@ -50,7 +48,7 @@ func TestLostOutput(t *testing.T) {
 		}
 		for want, lost := range map[int]error{exitFailed: syscall.ENOSPC, exitOK: syscall.EPIPE} {
 			var stderr bytes.Buffer
-			if got := Run(context.Background(), args, Streams{Out: fullDisk{lost}, Err: &stderr}); got != want {
+			if got := cmd.Run(context.Background(), args, cmd.Streams{Out: fullDisk{lost}, Err: &stderr}); got != want {
 				t.Errorf("%s, %v: exit status %d, want %d; %s", line, lost, got, want, &stderr)
 			}
 			if said := strings.Contains(stderr.String(), lost.Error()); said != (want == exitFailed) {
@@ -86,12 +84,12 @@ func exitCodesWithoutAReader(t *testing.T) {
 	saved := filepath.Join(t.TempDir(), "saved")
 	for _, line := range []string{"sanity-check -f json", "dump -f json", "recovery -f json", "transactions -f json", "index -f json", "salvage -f json --out-dir " + saved} {
 		args := append(strings.Fields(line), dir)
-		want := Run(t.Context(), args, Streams{Out: io.Discard, Err: io.Discard})
+		want := cmd.Run(t.Context(), args, cmd.Streams{Out: io.Discard, Err: io.Discard})
 		if err := os.RemoveAll(saved); err != nil {
 			t.Fatal(err)
 		}
 		var stderr bytes.Buffer
-		if got := Run(t.Context(), args, Streams{Out: fullDisk{syscall.EPIPE}, Err: &stderr}); got != want || got != exitDamage && args[0] != "index" {
+		if got := cmd.Run(t.Context(), args, cmd.Streams{Out: fullDisk{syscall.EPIPE}, Err: &stderr}); got != want || got != exitDamage && args[0] != "index" {
 			t.Errorf("%s: exit status %d, with a reader %d; %s", line, got, want, &stderr)
 		}
 	}
@@ -102,26 +100,8 @@ func exitCodesWithoutAReader(t *testing.T) {
 	// Work that would take long is skipped, but not reported as clean.
 	begin := time.Now()
 	args := []string{"dump", "--rate-limit", "1kB/s", filepath.Join(dir, "eight-0"), filepath.Join(dir, "many-0")}
-	if got := Run(t.Context(), args, Streams{Out: fullDisk{syscall.EPIPE}, Err: io.Discard}); got != exitFailed || time.Since(begin) > stuck {
+	if got := cmd.Run(t.Context(), args, cmd.Streams{Out: fullDisk{syscall.EPIPE}, Err: io.Discard}); got != exitFailed || time.Since(begin) > stuck {
 		t.Errorf("exit status %d after %v", got, time.Since(begin))
-	}
-}
-
-func TestComplainSaysEachOfJoinedErrors(t *testing.T) {
-	first, second := errors.New("a\x1b[31m"), errors.New("b")
-	for _, tt := range []struct {
-		err  error
-		want string
-	}{
-		{errors.Join(first, second), "kafsck: a\\x1b[31m\nkafsck: b\n"},
-		{fmt.Errorf("both %w and %w", first, second), "kafsck: both a\\x1b[31m and b\n"},
-		{fmt.Errorf("x: %w", io.ErrUnexpectedEOF), "kafsck: x: unexpected EOF\n"},
-	} {
-		var out strings.Builder
-		ui.Complain(&out, tt.err)
-		if out.String() != tt.want {
-			t.Errorf("ui.Complain(%q) wrote %q, want %q", tt.err, out.String(), tt.want)
-		}
 	}
 }
 

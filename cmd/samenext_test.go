@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
@@ -29,7 +30,7 @@ func commandLineOf(s *scenes.Scene) []string {
 
 func stdoutOf(ctx context.Context, args ...string) string {
 	var out, notes strings.Builder
-	Run(ctx, args, Streams{Out: &out, Err: &notes})
+	cmd.Run(ctx, args, cmd.Streams{Out: &out, Err: &notes})
 	return out.String()
 }
 

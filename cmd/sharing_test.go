@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"archive/tar"
@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/secret"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -117,7 +118,7 @@ func writeTwin(t *testing.T, root string, seed, twinNumber uint64) (description 
 
 func printed(ctx context.Context, args ...string) string {
 	var out, messages bytes.Buffer
-	code := Run(ctx, args, Streams{Out: &out, Err: &messages})
+	code := cmd.Run(ctx, args, cmd.Streams{Out: &out, Err: &messages})
 	return fmt.Sprintf("%s%s\nexit %d\n", &out, &messages, code)
 }
 

@@ -1,6 +1,6 @@
 //go:build kafka && unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"

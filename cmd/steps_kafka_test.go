@@ -1,6 +1,6 @@
 //go:build kafka && unix
 
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -20,16 +20,16 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// trial carries out a step on damage for which it is recommended, and compares the
+// stepTrial carries out a step on damage for which it is recommended, and compares the
 // behaviour of the real Kafka with what the step promises. It gets Kafka and a copy
 // of the log dir of a broker that was stopped cleanly.
-type trial func(t *testing.T, k *oracle.Client, logDir string)
+type stepTrial func(t *testing.T, k *oracle.Client, logDir string)
 
 // trials lists all recommended steps that change files or let a broker change them,
 // by the beginning of their command, or of their text if they have no command.
 var trials = []struct {
 	name  string
-	try   trial
+	try   stepTrial
 	steps []string
 }{
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},

@@ -1,6 +1,6 @@
 //go:build long && unix
 
-package cmd
+package cmd_test
 
 import (
 	"fmt"
@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -58,7 +59,7 @@ func TestASwapIsJudgedAsTheStartLeavesIt(t *testing.T) {
 		if len(before) > 0 && strings.Contains(filepath.Base(victim), "index") {
 			for _, adviser := range []string{"sanity-check", "status", "repair"} {
 				if adviser == "repair" {
-					Run(t.Context(), []string{"repair", partition, "--apply", "--keep-in", filepath.Join(t.TempDir(), "kept")}, Streams{Out: io.Discard, Err: io.Discard})
+					cmd.Run(t.Context(), []string{"repair", partition, "--apply", "--keep-in", filepath.Join(t.TempDir(), "kept")}, cmd.Streams{Out: io.Discard, Err: io.Discard})
 				} else {
 					mustDo(t, nextCommand(t, adviser, partition))
 				}

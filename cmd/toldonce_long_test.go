@@ -1,6 +1,6 @@
 //go:build long
 
-package cmd
+package cmd_test
 
 import "testing"
 

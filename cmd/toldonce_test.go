@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 // This file damages the files of real brokers at random, and requires that the commands tell each fault alike.
 

@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -15,7 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 )
 
 // onTerminal runs a command with stdout on a terminal of so many columns, and
@@ -23,7 +25,7 @@ import (
 func onTerminal(t *testing.T, columns uint16, args ...string) string {
 	t.Helper()
 	return terminalScreen(t, columns, func(tty io.Writer) {
-		Run(t.Context(), args, Streams{In: strings.NewReader(""), Out: tty, Err: io.Discard})
+		cmd.Run(t.Context(), args, cmd.Streams{In: strings.NewReader(""), Out: tty, Err: io.Discard})
 	})
 }
 
@@ -112,16 +114,16 @@ func TestHealthyOutputFitsOneScreen(t *testing.T) {
 		"sanity-check closed/many-0":                         fewLines,
 		"rebuild-index closed":                               fewLines,
 		"rebuild-index closed/many-0":                        fewLines,
-		"dump -f table closed/many-0":                        screenRows,
-		"lookup --offset 700 closed/many-0":                  screenRows,
-		"index closed/many-0/00000000000000000450.timeindex": screenRows,
+		"dump -f table closed/many-0":                        terminal.Rows,
+		"lookup --offset 700 closed/many-0":                  terminal.Rows,
+		"index closed/many-0/00000000000000000450.timeindex": terminal.Rows,
 	} {
-		screen := terminalScreen(t, screenColumns, func(tty io.Writer) {
-			if code := Run(t.Context(), strings.Fields(line+" --progress never"), Streams{Out: tty, Err: tty}); code != 0 {
+		screen := terminalScreen(t, terminal.Columns, func(tty io.Writer) {
+			if code := cmd.Run(t.Context(), strings.Fields(line+" --progress never"), cmd.Streams{Out: tty, Err: tty}); code != 0 {
 				t.Errorf("%s exits with %d", line, code)
 			}
 		})
-		checkFitsScreen(t, line, screen, rows)
+		terminal.CheckFits(t, line, screen, rows)
 	}
 }
 
@@ -152,8 +154,8 @@ func TestGarbageEntriesStayAligned(t *testing.T) {
 			garbage[i] = byte(random.IntN(256) * random.IntN(2))
 		}
 		putFile(t, index, garbage)
-		screen := onTerminal(t, screenColumns, "index", index)
-		checkFitsScreen(t, index, screen, 0)
+		screen := onTerminal(t, terminal.Columns, "index", index)
+		terminal.CheckFits(t, index, screen, 0)
 		rows := regexp.MustCompile(`(?m)^( +(?:entry|\d+))( +(?:offset|-?\d+))( +(?:position|timestamp|-?\d+))`).FindAllStringSubmatch(screen, -1)
 		isMisaligned := func(row []string) bool {
 			return !slices.EqualFunc(row, rows[0], func(a, b string) bool { return len(a) == len(b) })
@@ -223,7 +225,7 @@ func TestColoursObey(t *testing.T) {
 func TestVerifiedIndexGetsAVerdictOnTheTerminal(t *testing.T) {
 	index := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed/many-0"), "00000000000000000450.index")
 	screen := terminalScreen(t, 80, func(tty io.Writer) {
-		Run(t.Context(), []string{"dump", "--verify-index-only", index}, Streams{In: strings.NewReader(""), Out: io.Discard, Err: tty})
+		cmd.Run(t.Context(), []string{"dump", "--verify-index-only", index}, cmd.Streams{In: strings.NewReader(""), Out: io.Discard, Err: tty})
 	})
 	if !strings.Contains(screen, "found no damage") {
 		t.Error(screen)

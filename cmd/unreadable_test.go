@@ -1,6 +1,6 @@
 //go:build unix
 
-package cmd
+package cmd_test
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -58,7 +59,7 @@ func outcomeOf(t *testing.T, line string) (exit int, notes string) {
 		t.Fatal(err)
 	}
 	var stderr strings.Builder
-	exit = Run(t.Context(), strings.Fields(line), Streams{Out: io.Discard, Err: &stderr})
+	exit = cmd.Run(t.Context(), strings.Fields(line), cmd.Streams{Out: io.Discard, Err: &stderr})
 	return exit, stderr.String()
 }
 
@@ -76,7 +77,7 @@ func TestMalformedLogStartsDoNotDependOnTheName(t *testing.T) {
 			t.Fatal(err)
 		}
 		putFile(t, "data/"+starts, []byte(content))
-		tarOf(t, "data.tar", "data")
+		packLogDir(t, "data.tar", "data")
 		for command, want := range exits {
 			for _, name := range []string{"data", "data/eight-0", "data/eight-0/00000000000000000000.log", "link", "data.tar", "data.tar/eight-0"} {
 				if exit, notes := outcomeOf(t, command+" "+name); exit != want || !strings.Contains(notes, starts) {

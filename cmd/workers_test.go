@@ -1,4 +1,4 @@
-package cmd
+package cmd_test
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -89,7 +90,7 @@ func TestSeveralWorkersRebuildInPlace(t *testing.T) {
 func TestSeveralGoroutinesExplainAPipe(t *testing.T) {
 	in := strings.NewReader("java.io.IOException: No space left on device\n")
 	var out bytes.Buffer
-	Run(t.Context(), []string{"explain"}, Streams{In: in, Out: &out, Err: &out})
+	cmd.Run(t.Context(), []string{"explain"}, cmd.Streams{In: in, Out: &out, Err: &out})
 	if !strings.Contains(out.String(), "kafsck usage") {
 		t.Errorf("the full disk isn't explained:\n%s", &out)
 	}

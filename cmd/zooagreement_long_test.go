@@ -65,22 +65,22 @@ type outcomes struct {
 // offset 0, and is left out without a path.
 func runAll(t *testing.T, paths []string, lookupPath string) *outcomes {
 	api, summary := check(t, paths, sanity.Records)
-	command, text := run(t, "sanity-check", paths...)
+	command, text := runForFindings(t, "sanity-check", paths...)
 	api.exit = command.exit
 	calledHealthy := bytes.HasPrefix(text, []byte("healthy")) || bytes.Contains(text, []byte("\nhealthy"))
 	if summary.Healthy() != calledHealthy || summary.Healthy() && command.exit != 0 {
 		t.Errorf("Healthy is %v, but sanity-check exits with %d and says\n%s", summary.Healthy(), command.exit, text)
 	}
 	commands := map[string]reported{"sanity-check": api}
-	commands["dump"], _ = run(t, "dump -f json --only-damaged --deep-iteration", paths...)
-	commands["index"], _ = run(t, "index -f json", paths...)
-	rebuild, plans := run(t, "rebuild-index -f json --only-damaged", paths...)
+	commands["dump"], _ = runForFindings(t, "dump -f json --only-damaged --deep-iteration", paths...)
+	commands["index"], _ = runForFindings(t, "index -f json", paths...)
+	rebuild, plans := runForFindings(t, "rebuild-index -f json --only-damaged", paths...)
 	if bytes.Contains(plans, []byte(`"damaged":true`)) { // an index may need a rebuild without having an error
 		rebuild.errors.add("an index to rebuild", "")
 	}
 	commands["rebuild-index"] = rebuild
 	if lookupPath != "" {
-		commands["lookup"], _ = run(t, "lookup -f json --verify --offset 0", lookupPath)
+		commands["lookup"], _ = runForFindings(t, "lookup -f json --verify --offset 0", lookupPath)
 	}
 	return &outcomes{commands: commands}
 }
@@ -169,7 +169,7 @@ func nothingPassesWithoutALog(t *testing.T, partition string) {
 		}
 		must(t, os.Remove(log))
 		commands := runAll(t, []string{filepath.Dir(partition)}, "").commands
-		commands["lookup"], _ = run(t, fmt.Sprint("lookup --offset ", logdir.ParseName(filepath.Base(log)).BaseOffset), partition)
+		commands["lookup"], _ = runForFindings(t, fmt.Sprint("lookup --offset ", logdir.ParseName(filepath.Base(log)).BaseOffset), partition)
 		for name, o := range commands {
 			if o.exit != 1 && o.exit != 3 {
 				t.Errorf("without %s, %s: %v", filepath.Base(log), name, o)

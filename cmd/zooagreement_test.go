@@ -57,7 +57,7 @@ func (o reported) String() string {
 	return fmt.Sprintf("exit %d, errors %v, warnings %v %.300s", o.exit, o.errors, o.warnings, o.stderr)
 }
 
-func run(t *testing.T, line string, paths ...string) (o reported, stdout []byte) {
+func runForFindings(t *testing.T, line string, paths ...string) (o reported, stdout []byte) {
 	var out, notes bytes.Buffer
 	o = newReported()
 	o.exit = cmd.Run(t.Context(), append(strings.Fields(line), paths...), cmd.Streams{Out: &out, Err: &notes})

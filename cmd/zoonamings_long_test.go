@@ -15,7 +15,7 @@ import (
 )
 
 // faithfulNamings change nothing that a command may care about.
-var faithfulNamings = []naming{
+var faithfulNamings = []arrangement{
 	{"compressed", func(t *testing.T, partition string) string {
 		for _, path := range filesIn(t, partition) {
 			if logdir.ParseName(filepath.Base(path)).Canonical {

@@ -9,8 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// A naming rearranges the files of a partition, which is the only thing in its folder.
-type naming struct {
+// An arrangement rearranges the files of a partition, which is the only thing in its folder.
+type arrangement struct {
 	name string
 	// apply returns the PATH for a lookup. The other commands get the folder.
 	apply func(t *testing.T, partition string) string
