@@ -1,0 +1,44 @@
+package promises
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// An arrangement rearranges the files of a partition, which is the only thing in its folder.
+type arrangement struct {
+	name string
+	// apply returns the PATH for a lookup. The other commands get the folder.
+	apply func(t *testing.T, partition string) string
+}
+
+func filesIn(t *testing.T, dir string) (paths []string) {
+	entries, err := os.ReadDir(dir)
+	must(t, err)
+	for _, e := range entries {
+		if e.Type().IsRegular() {
+			paths = append(paths, filepath.Join(dir, e.Name()))
+		}
+	}
+	return paths
+}
+
+func logsIn(t *testing.T, dir string) (logs []string) {
+	for _, path := range filesIn(t, dir) {
+		if name := logdir.ParseName(filepath.Base(path)); name.Kind == logdir.KindLog && name.Canonical && name.Suffix == logdir.NoSuffix {
+			logs = append(logs, path)
+		}
+	}
+	return logs
+}
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
