@@ -13,7 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock"
 )
 
 // locked DIR PROGRAM ARGS... runs a program with any exit status, while this

@@ -15,7 +15,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/standin"
-	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/disk/place"
 )
 
 func TestMain(m *testing.M) { standin.Main(m) }

@@ -5,11 +5,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/assess"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text/typed"
-	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/base/text/typed"
+	"github.com/kafsck/kafsck/internal/diagnosis/assess"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/clusterview"
 )

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/index"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/segments/index"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/indexview"
 	"github.com/kafsck/kafsck/internal/ui/page"

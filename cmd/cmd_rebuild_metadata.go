@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/kafkaversion"
-	"github.com/kafsck/kafsck/internal/salvage/metadata"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/segments/salvage/metadata"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/rebuildmetadataview"
 )

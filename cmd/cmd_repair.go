@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/facts"
-	"github.com/kafsck/kafsck/internal/repair"
-	"github.com/kafsck/kafsck/internal/repair/decision"
-	"github.com/kafsck/kafsck/internal/repair/journal"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/outage/facts"
+	"github.com/kafsck/kafsck/internal/outage/repair"
+	"github.com/kafsck/kafsck/internal/outage/repair/decision"
+	"github.com/kafsck/kafsck/internal/outage/repair/journal"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/repairview"
 	"github.com/kafsck/kafsck/internal/ui/statusview"

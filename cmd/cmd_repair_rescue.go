@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/repair/deletedlogs"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/place"
+	"github.com/kafsck/kafsck/internal/outage/repair/deletedlogs"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/repairview"
 )

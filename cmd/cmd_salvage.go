@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/salvage"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text/typed"
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/text/typed"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/segments/salvage"
+	"github.com/kafsck/kafsck/internal/segments/triage"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/salvageview"
 )

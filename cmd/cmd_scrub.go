@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/facts/remote"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/inspect/scrub"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/outage/facts/remote"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/scrubview"
 )

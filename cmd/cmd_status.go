@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/facts"
-	"github.com/kafsck/kafsck/internal/facts/remote"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/inspect/bundle"
-	"github.com/kafsck/kafsck/internal/repair"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/outage/facts"
+	"github.com/kafsck/kafsck/internal/outage/facts/remote"
+	"github.com/kafsck/kafsck/internal/outage/repair"
+	"github.com/kafsck/kafsck/internal/outage/status"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/statusview"
 	"github.com/kafsck/kafsck/sanity"

@@ -6,13 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/assess"
+	"github.com/kafsck/kafsck/internal/base/text/typed"
+	"github.com/kafsck/kafsck/internal/diagnosis/assess"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/inspect/transactions"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text/typed"
-	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/kafka/topics/txnstate"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/transactionsview"
 )

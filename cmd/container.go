@@ -1,8 +1,8 @@
 package cmd
 
 import (
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/place"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 )
 
 // exitStatusHeading begins the last section of every command's long help.

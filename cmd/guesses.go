@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/text/similar"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/base/text/similar"
 )
 
 // People try flags that they know from other programs, or from kafsck's other commands. Such a

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kafsck/kafsck/internal/base/outcome"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // cancelling interrupts a run at its nth read.

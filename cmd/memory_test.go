@@ -6,7 +6,7 @@ import (
 	"testing"
 	"weak"
 
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 )
 
 // A program may call Run any number of times.

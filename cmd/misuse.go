@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/text/similar"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/text/similar"
 )
 
 // noCommand returns an error for arguments of the root, which are unknown commands.

@@ -8,9 +8,9 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/stream/interruptible"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/stream/interruptible"
+	"github.com/kafsck/kafsck/internal/disk/place"
 )
 
 // untilSignalled returns the exit code of run. The first signal cancels its context, so that it can clean up. After a

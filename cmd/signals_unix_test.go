@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/disk/place"
 )
 
 const signalledRole = "KAFSCK_TEST_SIGNALLED"

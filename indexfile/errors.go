@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/text/spelled"
+	"github.com/kafsck/kafsck/internal/base/text/spelled"
 )
 
 // Sentinel errors.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"github.com/kafsck/kafsck/internal/stream/readonly"
+	"github.com/kafsck/kafsck/internal/base/stream/readonly"
 )
 
 // MaxHoles is the number of zero holes that a [Layout] lists.

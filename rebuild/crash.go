@@ -3,7 +3,7 @@ package rebuild
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/broker/logsegment"
-	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/kafka/broker/logsegment"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

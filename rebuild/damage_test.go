@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/broker/logsegment"
-	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/kafka/broker/logsegment"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 )
 
 func TestDamageNamesItsCause(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

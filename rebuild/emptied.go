@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // A roll, a purge or compaction can leave a log of 0 bytes, whose indexes are empty too. But if such a log has lost records,

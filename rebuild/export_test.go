@@ -1,8 +1,8 @@
 package rebuild
 
 import (
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/place"
 )
 
 // WithSystem returns options whose writes go through wrap.

@@ -20,9 +20,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
-	"github.com/kafsck/kafsck/internal/place/placetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock"
+	"github.com/kafsck/kafsck/internal/disk/place/placetest"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

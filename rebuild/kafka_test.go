@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

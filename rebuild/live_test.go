@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

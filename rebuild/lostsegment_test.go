@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/kafsck/kafsck/sanity"

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/check/checks"
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 

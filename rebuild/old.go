@@ -10,8 +10,8 @@ import (
 	"iter"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // maxCompared is the size in bytes of the largest old index whose entries are

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/sanity"
 )

@@ -1,7 +1,7 @@
 package rebuild
 
 import (
-	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/assess"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/diagnosis/assess"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // This file says what is still wrong with a segment after a run.

@@ -5,8 +5,8 @@ import (
 	"io/fs"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/outcome"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 func TestWhichPlanLeavesAnError(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/place/placetest"
+	"github.com/kafsck/kafsck/internal/disk/place"
+	"github.com/kafsck/kafsck/internal/disk/place/placetest"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

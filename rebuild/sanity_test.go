@@ -7,9 +7,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
-	"github.com/kafsck/kafsck/internal/place/placetest"
+	"github.com/kafsck/kafsck/internal/disk/place/placetest"
 	"github.com/kafsck/kafsck/sanity"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // An index is only right for the log that it was built from. Each row changes one property of

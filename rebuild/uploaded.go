@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/tier"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/tier"
 )
 
 // noteUploadedCopy says whether remote storage may have a copy of a damaged index, which a local rebuild doesn't fix.

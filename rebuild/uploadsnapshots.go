@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/broker/producerstate"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/broker/producerstate"
 )
 
 // A missing snapshot is normally left out if the replay may not have seen all open transactions. A tiered partition can't do

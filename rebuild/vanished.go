@@ -3,10 +3,10 @@ package rebuild
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/broker/logsegment"
-	"github.com/kafsck/kafsck/internal/broker/producerstate"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/broker/logsegment"
+	"github.com/kafsck/kafsck/internal/kafka/broker/producerstate"
 )
 
 // A replay of all logs begins with the transactions of the first snapshot. Such a transaction has vanished if compaction has

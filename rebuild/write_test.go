@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/place/placetest"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/place"
+	"github.com/kafsck/kafsck/internal/disk/place/placetest"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

@@ -1,6 +1,6 @@
 package recordbatch
 
-import "github.com/kafsck/kafsck/internal/stream/blocks"
+import "github.com/kafsck/kafsck/internal/base/stream/blocks"
 
 // No checksum covers the length of a batch. To test the length of a damaged batch, this file follows the chain of
 // headers after it, in which each length gives the position of the next header.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/pierrec/lz4/v4"
 
-	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/internal/base/stream/budget"
 )
 
 // zstdRLE returns a frame of n blocks of 128 KiB zeros, four bytes each.

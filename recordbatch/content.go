@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 )
 
 // maxLoaded is the largest batch, in bytes, that a scan holds in memory.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/internal/base/stream/budget"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 )
 
 // Field is one field of a header: its position in the entry, its name, and its

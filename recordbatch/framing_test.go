@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 // framing lists the items of a scan without their checksums, and counts the

@@ -5,8 +5,8 @@ import (
 	"io"
 	"iter"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
-	"github.com/kafsck/kafsck/internal/text/spelled"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/text/spelled"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/stream/readonly"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

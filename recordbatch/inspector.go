@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
-	"github.com/kafsck/kafsck/internal/text/spelled"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/text/spelled"
 )
 
 // inspector finds out what is wrong at a position without an intact batch, and

@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/internal/base/stream/budget"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

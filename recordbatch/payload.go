@@ -3,7 +3,7 @@ package recordbatch
 import (
 	"encoding/binary"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 )
 
 // Topics that store segments, mirrors and backups have batches in the values of

@@ -3,7 +3,7 @@ package recordbatch
 import (
 	"hash/crc32"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 )
 
 // After damage, an inspector searches the file for the next intact batch, and verifies the checksum of each

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 )
 
 // After damage, a scan no longer knows where the next batch begins. This file searches the following bytes for a header

@@ -3,7 +3,7 @@ package recordbatch
 import (
 	"bytes"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 )
 
 // classifyTries is how often a position is classified again because its header

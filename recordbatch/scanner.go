@@ -6,7 +6,7 @@ import (
 	"iter"
 	"sync"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 )
 
 // Options configure how a Scanner reads a log.

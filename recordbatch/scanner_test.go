@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/base/stream/blocks"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

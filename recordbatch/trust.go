@@ -3,7 +3,7 @@ package recordbatch
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/text/spelled"
+	"github.com/kafsck/kafsck/internal/base/text/spelled"
 )
 
 // When a batch has a wrong checksum or an impossible length, a scan must know where to continue. This file decides

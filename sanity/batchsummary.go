@@ -1,9 +1,9 @@
 package sanity
 
 import (
-	"github.com/kafsck/kafsck/internal/check/batchcheck"
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/check/checks"
-	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

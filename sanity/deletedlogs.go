@@ -4,10 +4,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/confirm"
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/confirm"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // If a running broker has the last copy of a log, its partition is damaged, whatever the remaining files show. The open

@@ -1,7 +1,7 @@
 package sanity
 
 import (
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // The .txnindex of a segment also describes transactions that began in earlier segments. A producer snapshot lists

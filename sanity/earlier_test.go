@@ -3,8 +3,8 @@ package sanity
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 func TestHowManyEarlierLogsAreRead(t *testing.T) {

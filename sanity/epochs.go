@@ -1,10 +1,10 @@
 package sanity
 
 import (
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/broker/leaderepoch"
 )
 
 // epochCheck checks the leader epochs of the batches, which no checksum covers.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/confirm"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/confirm"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // heldResults keeps a result back until its suspicions have an outcome, and with it all later results, so that the order

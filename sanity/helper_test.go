@@ -9,9 +9,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/internal/base/stream/budget"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // result is everything that a check returns.

@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/indexcheck"
 )
 
 // With no index, no batch is due. An unusual batch must still be shown to the checks by itself.

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // No entry written by a real broker of any version is reported as wrong, and

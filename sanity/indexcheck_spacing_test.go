@@ -4,9 +4,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/groupload"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics/groupload"
+	"github.com/kafsck/kafsck/internal/kafka/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/checks"
+	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/message"
-	"github.com/kafsck/kafsck/internal/topics/message/messagetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message/messagetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // An interrupted check reports no fault, whatever it is reading.

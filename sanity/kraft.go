@@ -5,11 +5,11 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/batchcheck"
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

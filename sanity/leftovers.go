@@ -3,9 +3,9 @@ package sanity
 import (
 	"cmp"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // reportLeftovers reports what an unfinished operation has left in a partition directory, unless the next startup deletes

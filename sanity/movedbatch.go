@@ -3,8 +3,8 @@ package sanity
 import (
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
 )
 
 // No checksum covers the base offset of a batch, and in a compacted log its neighbours don't confirm it either. Suppose

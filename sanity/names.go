@@ -3,8 +3,8 @@ package sanity
 import (
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // A broker decides by a file's name whether to load, delete or ignore it. This file reports the invalid names in a

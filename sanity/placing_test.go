@@ -3,11 +3,11 @@ package sanity
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

@@ -4,11 +4,11 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/check/checks"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

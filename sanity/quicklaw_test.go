@@ -9,9 +9,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/checks"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

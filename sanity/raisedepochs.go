@@ -1,6 +1,6 @@
 package sanity
 
-import "github.com/kafsck/kafsck/internal/topics/txnstate"
+import "github.com/kafsck/kafsck/internal/kafka/topics/txnstate"
 
 // raisedEpochs returns the producers whose epoch is above 0 after startup. Only those can be ahead of their
 // coordinator, and they are few, whereas every idempotent producer begins with epoch 0.

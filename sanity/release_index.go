@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 )
 
 // Up to 2.2 a broker checks the indexes of every segment when it loads them, by

@@ -5,9 +5,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
-	"github.com/kafsck/kafsck/internal/kafkaversion"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 )
 
 // This file reports the directory names and the small files, such as meta.properties, that the Kafka release named by

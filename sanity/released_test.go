@@ -6,13 +6,13 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/checks"
+	"github.com/kafsck/kafsck/internal/base/stream/readonly"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/store/storetest"
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -5,8 +5,8 @@ import (
 	"io"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // checkRemoteObjects reports the objects of a remote segment that are missing or incomplete.

@@ -3,13 +3,13 @@ package sanity
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/check/loose"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/loose"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // A file such as 450.log.bak in a gap of a compacted log is either a renamed segment, or an old copy of one that the cleaner

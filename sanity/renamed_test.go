@@ -4,12 +4,12 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // The tests in this file use a compacted log whose cleaner has reached its newest segment. All of its records have the
-// same key, unless a step says otherwise. internal/repair has the tests that carry out the advice.
+// same key, unless a step says otherwise. internal/outage/repair has the tests that carry out the advice.
 
 const (
 	twoPerSegment = "pp|pp|pp|p"

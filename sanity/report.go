@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/base/stream/readonly"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // report collects the findings of one unit of work: a file, a partition, or a log dir's own files. A finding describes

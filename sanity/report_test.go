@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

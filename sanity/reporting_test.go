@@ -9,9 +9,9 @@ import (
 	"testing/fstest"
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -6,11 +6,11 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/base/text/timeunit"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

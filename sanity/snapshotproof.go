@@ -3,9 +3,9 @@ package sanity
 import (
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 // After compaction, deletion or a loss, a correct producer snapshot can differ from a replay of the log. Two facts still hold:

@@ -3,7 +3,7 @@ package sanity
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

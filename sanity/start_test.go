@@ -3,11 +3,11 @@ package sanity
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
+	"github.com/kafsck/kafsck/internal/kafka/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/confirm"
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/confirm"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // This file says which results of a check are only suspicions beside a running broker, what to read again for each, and

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/tier"
+	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/remotelog"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/tier"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/remotelog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

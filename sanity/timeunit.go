@@ -1,9 +1,9 @@
 package sanity
 
 import (
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/base/text/timeunit"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 // noteTimeUnit reports the first batch of a partition whose timestamp isn't in milliseconds. One note is enough,

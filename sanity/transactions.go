@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 )
 
 // At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks an open transaction

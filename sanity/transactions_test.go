@@ -3,9 +3,9 @@ package sanity
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
-	"github.com/kafsck/kafsck/internal/situation"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

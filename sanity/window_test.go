@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/checks"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/checks"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 func TestWhichSegmentsALimitedCheckReads(t *testing.T) {

@@ -25,7 +25,7 @@ func TestZoo(t *testing.T) {
 	inTables := codesInTables()
 	for _, code := range finding.Codes {
 		if code.Area() == finding.AreaStart || slices.Contains([]finding.Code{finding.MetadataReference, finding.OwnerMismatch, finding.ReplicaIncomplete, finding.ReplicaDiverged, finding.ReplicaBehind, finding.TransactionAbandoned, finding.CleanerOffsetLeftBehind, finding.UploadBlocked}, code) {
-			continue // these need whole brokers: see the tests of internal/status and internal/repair
+			continue // these need whole brokers: see the tests of internal/outage/status and internal/outage/repair
 		}
 		if code == finding.DirEmpty {
 			continue // no check gets such a path: see testdata/script/empty_dir.txtar

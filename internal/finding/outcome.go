@@ -1,6 +1,6 @@
 package finding
 
-import "github.com/kafsck/kafsck/internal/outcome"
+import "github.com/kafsck/kafsck/internal/base/outcome"
 
 // OutcomeOf returns what a finding means for the exit code. A warning only counts if it may cost records.
 func OutcomeOf(f *Finding) outcome.Outcome {

@@ -6,8 +6,8 @@ package finding
 import (
 	"path/filepath"
 
+	"github.com/kafsck/kafsck/internal/base/text/dirname"
 	"github.com/kafsck/kafsck/internal/finding/effect"
-	"github.com/kafsck/kafsck/internal/text/dirname"
 )
 
 // SetFile makes the finding one about a file on this machine.

@@ -3,9 +3,9 @@ package ui
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/assess"
+	"github.com/kafsck/kafsck/internal/diagnosis/assess"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // This file reports what a run lacks although no log shows it. A view only chooses the place for that. If it doesn't, the

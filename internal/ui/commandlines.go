@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // This file lays out the commands of a suggested step, so that the operator can paste them into a shell.

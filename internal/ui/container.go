@@ -1,6 +1,6 @@
 package ui
 
-import "github.com/kafsck/kafsck/internal/advice"
+import "github.com/kafsck/kafsck/internal/finding/advice"
 
 // This file warns of results that would be deleted together with the container in which kafsck runs.
 

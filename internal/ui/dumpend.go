@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/base/order"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/order"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage"
-	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/segments/triage"
+	"github.com/kafsck/kafsck/internal/segments/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui/diagnostic"
 )
 

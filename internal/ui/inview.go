@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 // smallestScreen is the height of a classic terminal.

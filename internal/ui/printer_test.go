@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 func TestFitWrapsOnlyOnATerminal(t *testing.T) {

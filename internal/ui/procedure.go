@@ -3,8 +3,8 @@ package ui
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // This file prints the numbered instructions with which the operator installs a result in a cluster.

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/kafsck/kafsck/internal/stream/progress"
+	"github.com/kafsck/kafsck/internal/base/stream/progress"
 )
 
 // screen emulates as much of a terminal as the bar and the data need: characters,

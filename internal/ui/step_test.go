@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // However narrow the terminal, a shell gets the words of a pasted command.

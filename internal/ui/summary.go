@@ -5,8 +5,8 @@ package ui
 import (
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // Labelled wraps a sentence after a label. An empty sentence has no lines.

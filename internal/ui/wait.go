@@ -3,8 +3,8 @@ package ui
 import (
 	"time"
 
-	"github.com/kafsck/kafsck/internal/stream/progress"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/stream/progress"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 // BeginWait implements progress.Observer.

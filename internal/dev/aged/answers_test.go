@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
-	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/statefile/described"
 )
 
 // boldness returns what status and repair dare: a start, and each move.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/base/offsets"
 )
 
 // This file checks a partition whose history the operator has chosen.

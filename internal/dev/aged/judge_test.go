@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/raw"
-	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 // A key may lack its latest value only if that very offset was named as lost.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 )
 
 // allocatedBesideABroker returns the bytes that a command allocates after an accident to all partitions but one.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 // earlier stands for the same command line in the program of -against.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 // worst is the highest value among some commands.

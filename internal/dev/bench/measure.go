@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 )
 
 // cost is what one process took.

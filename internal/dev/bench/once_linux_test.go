@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 )
 
 // compareWithATenth tests a rule about the counts of each command line for an input and for a tenth of it, first on a

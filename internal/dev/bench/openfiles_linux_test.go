@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 )
 
 // BenchmarkBesideOpenFiles compares the CPU time of commands on an idle host with that beside three other brokers, which

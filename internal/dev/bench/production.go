@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/dev/raw"
-	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/message"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

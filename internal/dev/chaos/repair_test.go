@@ -13,9 +13,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/repair"
-	"github.com/kafsck/kafsck/internal/repair/journal"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/outage/repair"
+	"github.com/kafsck/kafsck/internal/outage/repair/journal"
 )
 
 // kind is a kind of bad day.

@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // badDay is a kind of cluster, and what happens to it.

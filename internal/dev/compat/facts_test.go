@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/clock"
+	"github.com/kafsck/kafsck/internal/base/clock"
 )
 
 // program runs a kafsck with the words of a command line.

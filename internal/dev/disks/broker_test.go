@@ -11,8 +11,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/message"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

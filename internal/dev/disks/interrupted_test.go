@@ -14,7 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
 	"github.com/kafsck/kafsck/internal/dev/raw"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 )
 
 // replacements give node 1 new disks, and return the disks that it has lost.

@@ -16,9 +16,9 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/raw"
-	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/message"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

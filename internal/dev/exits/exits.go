@@ -4,7 +4,7 @@ package exits
 import (
 	"regexp"
 
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 )
 
 var (

@@ -21,8 +21,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/repair/decision"
-	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/outage/repair/decision"
+	"github.com/kafsck/kafsck/internal/outage/repair/planned"
 )
 
 // tieredCluster has three brokers with two disks each. Most damage is on broker 2, which then leads the partition.
@@ -462,7 +462,7 @@ func (c *tieredCluster) checkEveryKindRan() {
 
 // constantsOf returns the values of the string constants of a type in a subpackage of repair.
 func constantsOf(t *testing.T, subpackage, typeName string) (values []string) {
-	files, _ := filepath.Glob(filepath.Join("..", "..", "repair", subpackage, "*.go"))
+	files, _ := filepath.Glob(filepath.Join("..", "..", "outage", "repair", subpackage, "*.go"))
 	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {

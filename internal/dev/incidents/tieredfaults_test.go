@@ -12,9 +12,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/repair/decision"
-	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/outage/repair/decision"
+	"github.com/kafsck/kafsck/internal/outage/repair/planned"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

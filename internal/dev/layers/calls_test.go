@@ -14,7 +14,7 @@ import (
 )
 
 // writer is the only package that may change files.
-const writer = "internal/place"
+const writer = "internal/disk/place"
 
 // changing lists, by import path, the functions that change a file system or return
 // something that can.

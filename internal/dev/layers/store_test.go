@@ -10,9 +10,9 @@ import (
 // place reads nothing through it: it only checks the place where it writes, and whether the sources are still there.
 func TestOnlyTheStoreMakesAnFS(t *testing.T) {
 	allowed := func(pkg, file string) bool {
-		return pkg == "internal/store" || pkg+"/"+file == "internal/place/check.go"
+		return pkg == "internal/diagnosis/store" || pkg+"/"+file == "internal/disk/place/check.go"
 	}
-	found, _ := callsInLinked(t, map[string][]string{self + "/internal/logdir": {"NewFS", "Disk"}}, allowed)
+	found, _ := callsInLinked(t, map[string][]string{self + "/internal/disk/logdir": {"NewFS", "Disk"}}, allowed)
 	for _, f := range found {
 		t.Errorf("%s: take the FS of the store", f)
 	}
@@ -20,8 +20,8 @@ func TestOnlyTheStoreMakesAnFS(t *testing.T) {
 
 // The exceptions read kafsck's own files, and copy the old file before it is replaced.
 func TestLogsAreReadThroughTheFS(t *testing.T) {
-	direct := map[string][]string{self + "/internal/stream/readonly": {"Open"}, self + "/internal/statefile": {"ReadFile"}}
-	allowed := []string{"logdir/fs.go", "statefile/read.go", "inspect/bundle/open.go", "replicas/digest/file.go", "place/source.go"}
+	direct := map[string][]string{self + "/internal/base/stream/readonly": {"Open"}, self + "/internal/disk/statefile": {"ReadFile"}}
+	allowed := []string{"disk/logdir/fs.go", "disk/statefile/read.go", "inspect/bundle/open.go", "diagnosis/replicas/digest/file.go", "disk/place/source.go"}
 	found, _ := callsInLinked(t, direct, func(pkg, file string) bool {
 		return slices.Contains(allowed, strings.TrimPrefix(pkg, "internal/")+"/"+file)
 	})
@@ -32,13 +32,13 @@ func TestLogsAreReadThroughTheFS(t *testing.T) {
 
 func TestCommandsAndViewsReadNoFiles(t *testing.T) {
 	reading := map[string][]string{
-		self + "/internal/logdir":          {"Parse", "View", "ScanOptions", "File"},
-		self + "/internal/broker/startup":  {"Load", "Partition", "Replay"},
-		self + "/internal/statefile":       {"ReadFile"},
-		self + "/internal/stream/readonly": {"Open"},
-		self + "/recordbatch":              {"NewScanner", "Headers", "Decoder"},
-		self + "/indexfile":                {"NewOffsetReader", "NewTimeReader", "NewTxnReader"},
-		"os":                               {"Open", "ReadFile", "ReadDir"},
+		self + "/internal/disk/logdir":          {"Parse", "View", "ScanOptions", "File"},
+		self + "/internal/kafka/broker/startup": {"Load", "Partition", "Replay"},
+		self + "/internal/disk/statefile":       {"ReadFile"},
+		self + "/internal/base/stream/readonly": {"Open"},
+		self + "/recordbatch":                   {"NewScanner", "Headers", "Decoder"},
+		self + "/indexfile":                     {"NewOffsetReader", "NewTimeReader", "NewTxnReader"},
+		"os":                                    {"Open", "ReadFile", "ReadDir"},
 	}
 	found, files := callsInLinked(t, reading, func(pkg, _ string) bool { return pkg != "cmd" && !within(pkg, "internal/ui") })
 	for _, f := range found {
@@ -51,8 +51,8 @@ func TestCommandsAndViewsReadNoFiles(t *testing.T) {
 
 // All findings exist before the plan.
 func TestRepairMakesNoFinding(t *testing.T) {
-	making := map[string][]string{self + "/internal/finding": {"At"}, self + "/internal/status": {"NewProblem"}}
-	found, _ := callsInLinked(t, making, func(pkg, _ string) bool { return !within(pkg, "internal/repair") })
+	making := map[string][]string{self + "/internal/finding": {"At"}, self + "/internal/outage/status": {"NewProblem"}}
+	found, _ := callsInLinked(t, making, func(pkg, _ string) bool { return !within(pkg, "internal/outage/repair") })
 	for _, f := range found {
 		t.Errorf("%s: packages facts and survey find the problems", f)
 	}

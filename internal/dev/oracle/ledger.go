@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/base/offsets"
 )
 
 // Ledger writes records to partition 0 of topics, and remembers what the brokers have acknowledged.

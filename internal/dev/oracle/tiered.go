@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 )
 
 // tieredProperties make a broker upload closed segments to a directory, and delete their local copies, within a second.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/manual"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 )
 
 var startScript = regexp.MustCompile(`kafsck status .*&& start`)

@@ -70,7 +70,7 @@ var kindConstant = regexp.MustCompile(`Kind += "([^"]+)"`)
 func kindsInSource(t *testing.T) []string {
 	kinds := map[string]bool{}
 	for objectType, file := range map[string]string{"repair-step": "planned/step.go", "repair-decision": "decision/decision.go"} {
-		source, err := os.ReadFile(filepath.Join(fixture.Root(), "..", "internal", "repair", file))
+		source, err := os.ReadFile(filepath.Join(fixture.Root(), "..", "internal", "outage", "repair", file))
 		check(t, err)
 		for _, found := range kindConstant.FindAllStringSubmatch(string(source), -1) {
 			kinds[objectType+" "+found[1]] = true

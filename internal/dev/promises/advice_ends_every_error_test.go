@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/sanity"
 )
 

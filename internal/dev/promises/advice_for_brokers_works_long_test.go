@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/advicetest"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 

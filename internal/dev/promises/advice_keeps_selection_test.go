@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/clock"
+	"github.com/kafsck/kafsck/internal/base/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // fineRecords fill more than two segments, each with an index of three pages.

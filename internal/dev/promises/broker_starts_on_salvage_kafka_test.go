@@ -12,7 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 )
 
 // Kafka starts on the output of salvage, with the configuration written there, and

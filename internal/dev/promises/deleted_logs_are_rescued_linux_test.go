@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/clock"
+	"github.com/kafsck/kafsck/internal/base/clock"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

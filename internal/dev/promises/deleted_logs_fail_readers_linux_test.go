@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 )
 
 // The remaining files look as they do after retention, so only the broker's open files show the loss.

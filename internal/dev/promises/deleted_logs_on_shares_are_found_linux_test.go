@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/clock"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/clock"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 )
 
 const closedOfOrders = "orders-1/00000000000000000132.log"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // Every command that takes all kinds of files knows each kind.

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/clock"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/logdir/mounttable"
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/clock"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/disk/logdir/mounttable"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // The writer sends one byte, interrupts the run, and then hangs.

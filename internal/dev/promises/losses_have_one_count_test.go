@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding/effect"
-	"github.com/kafsck/kafsck/internal/repair/impact"
-	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
+	"github.com/kafsck/kafsck/internal/outage/facts"
+	"github.com/kafsck/kafsck/internal/outage/repair/impact"
+	"github.com/kafsck/kafsck/internal/outage/status"
 )
 
 // run gives the backup to the commands that take one.

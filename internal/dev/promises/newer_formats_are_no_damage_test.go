@@ -12,7 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 )
 
 // exampleWith returns an intact copy of the example, whose cluster has finalized a feature.

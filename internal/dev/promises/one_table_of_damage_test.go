@@ -12,11 +12,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
-	"github.com/kafsck/kafsck/internal/repair/impact"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/outage/repair/impact"
+	"github.com/kafsck/kafsck/internal/outage/status"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

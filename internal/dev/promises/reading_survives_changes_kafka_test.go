@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // fresh stands for the path of a new file or directory.

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

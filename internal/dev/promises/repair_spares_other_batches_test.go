@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // runningExample is the example's log dir beside a running broker. orders-1 ends at its high watermark of 300.

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 )
 
 // This is the law about running brokers: a fault that is an error for a stopped broker is one beside a running broker

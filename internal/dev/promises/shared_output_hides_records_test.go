@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/clock"
-	"github.com/kafsck/kafsck/internal/secret"
+	"github.com/kafsck/kafsck/internal/base/clock"
+	"github.com/kafsck/kafsck/internal/base/secret"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

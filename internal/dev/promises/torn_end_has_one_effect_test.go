@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 )
 
 func TestEveryCommandGivesATornEndTheSameEffect(t *testing.T) {

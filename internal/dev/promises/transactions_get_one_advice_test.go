@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/store/storetest"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/kafka/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
-	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -4,11 +4,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
+	"github.com/kafsck/kafsck/internal/outage/facts"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

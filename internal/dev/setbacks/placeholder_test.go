@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 )
 
 // Earlier releases ended every log that had lost its end with an empty batch. They put that batch into a new segment if they had

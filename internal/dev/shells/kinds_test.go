@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/internal/dev/manual"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // kind is one kind of printed command that writes. Its paths are relative to a new directory, in which data is the

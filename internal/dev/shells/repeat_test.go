@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -48,7 +48,7 @@ var parseProduct = sync.OnceValues(func() (sources []source, err error) {
 		if err != nil {
 			return err
 		}
-		if filepath.Base(filepath.Dir(path)) != "advice" && !strings.Contains(string(text), `/internal/advice"`) {
+		if filepath.Base(filepath.Dir(path)) != "advice" && !strings.Contains(string(text), `/internal/finding/advice"`) {
 			return nil
 		}
 		file, err := parser.ParseFile(positions, path, text, parser.SkipObjectResolution)

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/facts"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/outage/facts"
 )
 
 // These accidents have each shown a fault. The tests with the tag kafka start a broker on their results.

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/text/typed"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/store/storetest"
-	"github.com/kafsck/kafsck/internal/text/typed"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/kafka/topics/txnstate"
 )
 
 // day is a node with random accidents, and what was true before them.

@@ -15,10 +15,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 )
 
 // The moments of the capture.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 // The size of a terminal that nobody has resized. Its last row is for the prompt.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

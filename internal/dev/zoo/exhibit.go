@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 

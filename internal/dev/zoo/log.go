@@ -3,7 +3,7 @@ package zoo
 import (
 	"bytes"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"

@@ -1,8 +1,8 @@
 package zoo
 
 import (
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 func nameExhibits() []Exhibit {

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

@@ -3,7 +3,7 @@ package effect
 import (
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/text/dirname"
+	"github.com/kafsck/kafsck/internal/base/text/dirname"
 )
 
 // Readers are those who read a log. Kafka's internal logs have no consumers.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/stream/limit"
+	"github.com/kafsck/kafsck/internal/base/stream/limit"
+	"github.com/kafsck/kafsck/internal/disk/place"
 )
 
 // This file writes the .tar.gz of a support bundle. Its first member is a manifest with the size and

@@ -6,10 +6,10 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/check/foreign"
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/foreign"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 )
 
 // A support bundle must not contain record data, but a damaged file may hold bytes of any other file. So an index is

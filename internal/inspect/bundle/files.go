@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 )
 
 // This file lists the files that a support bundle describes, and writes that list as files.ndjson. It also

@@ -9,8 +9,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/stream/limit"
+	"github.com/kafsck/kafsck/internal/base/stream/limit"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/kafsck/kafsck/internal/stream/limit"
+	"github.com/kafsck/kafsck/internal/base/stream/limit"
 )
 
 // Tool is the program that made a bundle.

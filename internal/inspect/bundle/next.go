@@ -1,8 +1,8 @@
 package bundle
 
 import (
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // This file has the steps that follow the making and the reading of a bundle.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/check/foreign"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/foreign"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 )
 
 // addStateFile adds a small file, such as a checkpoint or meta.properties, to a support bundle. It parses the

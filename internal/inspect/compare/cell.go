@@ -1,6 +1,6 @@
 package compare
 
-import "github.com/kafsck/kafsck/internal/replicas/digest"
+import "github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
 
 // This file compares the checksums of one range of offsets, and finds the odd copies. Checksums can be subtracted: if a
 // copy lacks exactly one batch, the difference shows that batch's offsets.

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
-	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/broker/leaderepoch"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

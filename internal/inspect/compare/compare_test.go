@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

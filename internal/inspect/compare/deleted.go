@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // Records below a copy's log start offset are deleted, but stay in their segment until all of it is. Kafka doesn't keep

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/kafka/broker/leaderepoch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
 )
 
 // This file decides whether the copies of a partition agree, using only their digests. Copies are identified by their

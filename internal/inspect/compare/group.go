@@ -3,7 +3,7 @@ package compare
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/replicas/align"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/align"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 )
 
 // writeDamaged is like writeLog, but damages the batch at an offset. All batches must have the same size.

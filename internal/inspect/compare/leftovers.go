@@ -3,7 +3,7 @@ package compare
 import (
 	"context"
 
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 )
 
 // compareInUse compares the copies of a partition (the group g). If their leader epochs diverge, it compares them

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/replicas/digest"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 )
 
 // This file finds the copies of each partition among the paths given to kafsck compare.

@@ -1,8 +1,8 @@
 package compare
 
 import (
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // This file chooses the step after a comparison. Replicas that differ lead to kafsck status, because a comparison doesn't know

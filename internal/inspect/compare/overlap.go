@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // The checksums of a cell can't be compared if the copies begin or end at different offsets in it. This file splits

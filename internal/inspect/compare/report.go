@@ -1,11 +1,11 @@
 package compare
 
 import (
-	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/intact"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // This file defines the JSON output of kafsck compare for two replicas of a partition, which are called a and b. The

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kafsck/kafsck/internal/assess"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/diagnosis/assess"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // This file opens the paths given to kafsck compare. A path is either a digest file that was made on a broker, or a

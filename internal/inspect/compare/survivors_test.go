@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -3,10 +3,10 @@ package groupsteps
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/facts/groups"
+	"github.com/kafsck/kafsck/internal/base/text/typed"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/outage/facts/groups"
 )
 
 // Next returns the advice that ends kafsck groups, or the zero Step if there is none. With --at, it says how to

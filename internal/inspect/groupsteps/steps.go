@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/facts/groups"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/base/text/typed"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/outage/facts/groups"
 )
 
 // SetBack returns the step that gives a group the offsets of an earlier moment. at is either an offset in

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/facts/groups"
+	"github.com/kafsck/kafsck/internal/outage/facts/groups"
 )
 
 // groupWith returns a group that consumes partitions with the offsets 10 to 49.

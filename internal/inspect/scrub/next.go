@@ -1,11 +1,11 @@
 package scrub
 
 import (
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/segments/triage"
 )
 
 // Next returns what to do after a run, or the zero Step. It is the step of sanity-check for found, the findings of that run.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/clock"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/base/clock"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // This file writes the two outputs: Prometheus metrics and a digest.

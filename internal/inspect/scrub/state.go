@@ -12,12 +12,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/stream/limit"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/place"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
-	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
 // This file stores when each .log file was verified and with what result, so that the next run continues from there.

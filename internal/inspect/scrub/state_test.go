@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/stream/limit"
+	"github.com/kafsck/kafsck/internal/base/stream/limit"
 )
 
 func TestRunInTheFutureIsForgotten(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // The same message can have different causes, so this file corrects a match from the rest of the entry.

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store/packed"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/packed"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // This file opens the input of kafsck explain, which may be compressed.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // This file chooses the command that kafsck explain suggests for a cause. Unknown parts of its place are printed as

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/internal/base/order"
 )
 
 // ranked returns the causes, the most likely first. Current problems come before all others, and errors of a later run

@@ -3,8 +3,8 @@ package serverlog
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // Kind says where to look for the cause of a message.

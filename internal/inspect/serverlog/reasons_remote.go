@@ -1,8 +1,8 @@
 package serverlog
 
 import (
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // remoteReasons are about tiered storage.

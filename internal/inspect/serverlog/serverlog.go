@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 )
 
 // Cause is an occurrence of a Reason in a log. It describes the newest run that has the message.

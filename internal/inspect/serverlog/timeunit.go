@@ -5,9 +5,9 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/base/text/timeunit"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // loggedTimestamp matches a record's timestamp in the description of a segment, as different releases print it, or in

@@ -3,7 +3,7 @@ package transactions
 import (
 	"context"
 
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
+	"github.com/kafsck/kafsck/internal/kafka/topics/txnstate"
 )
 
 // Coordinator is what __transaction_state says about the producer of an open transaction.

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/store/storetest"
-	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -1,8 +1,8 @@
 package transactions
 
 import (
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // LimitToFirst makes a step say that it only covers the first of several partitions. That comes before the

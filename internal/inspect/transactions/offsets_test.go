@@ -3,7 +3,7 @@ package transactions
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/facts/groups"
+	"github.com/kafsck/kafsck/internal/outage/facts/groups"
 )
 
 func TestAResetNeverUndoesALaterCommit(t *testing.T) {

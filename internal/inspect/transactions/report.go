@@ -1,8 +1,8 @@
 package transactions
 
 import (
-	"github.com/kafsck/kafsck/internal/facts/survey"
-	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/outage/facts/survey"
+	"github.com/kafsck/kafsck/internal/outage/repair/decision"
 )
 
 // State is the outcome of a transaction.

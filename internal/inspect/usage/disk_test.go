@@ -6,10 +6,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
-	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 func TestWhatIsReportedAboutADisk(t *testing.T) {

@@ -3,7 +3,7 @@ package usage
 import (
 	"path/filepath"
 
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // ForeignFile is a file or a directory in a log dir that no broker uses, such as a heap dump or a server.log. It is never

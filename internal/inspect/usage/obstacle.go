@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/base/text/timeunit"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // Obstacle is data of a topic that can't be deleted without a loss, and what would free it.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 func TestAnObstacleNamesItsLargestPartition(t *testing.T) {

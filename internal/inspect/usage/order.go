@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	sorting "github.com/kafsck/kafsck/internal/order"
+	sorting "github.com/kafsck/kafsck/internal/base/order"
 )
 
 // order determines what to delete first: what is least wanted.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 )
 
 func retained(d time.Duration) string { return fmt.Sprint("retention.ms=", d.Milliseconds()) }

@@ -3,10 +3,10 @@ package usage
 import (
 	"time"
 
-	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/facts"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/broker/retention"
+	"github.com/kafsck/kafsck/internal/outage/facts"
 )
 
 // kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's real

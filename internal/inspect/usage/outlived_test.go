@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/place"
 )
 
 // One old segment that the running broker kept takes the broker's retention from all

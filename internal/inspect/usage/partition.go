@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/text/jsonvalue"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
+	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/base/text/timeunit"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/situation"
+	"github.com/kafsck/kafsck/internal/kafka/broker/retention"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 )
 
 // measurePartition measures a partition directory.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -4,9 +4,9 @@ import (
 	"math"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/broker/retention"
 )
 
 // This file decides which cleanup policy and retention limits the report on disk usage applies to a partition. kafsck

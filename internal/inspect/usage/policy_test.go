@@ -3,8 +3,8 @@ package usage
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // withRetention returns the settings of a topic that sets cleanup.policy=delete and both limits.

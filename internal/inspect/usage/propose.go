@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/text/jsonvalue"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/base/text/timeunit"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/situation"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 )
 
 // This file decides which files of a partition may be deleted at all. Report.Free chooses among them.

@@ -5,12 +5,12 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/facts/groups"
+	"github.com/kafsck/kafsck/internal/base/text/typed"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text/typed"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/kafka/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/outage/facts/groups"
 )
 
 // This file finds out how far the consumer groups have read, so that the records which they still need are deleted last.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/facts/groups"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/outage/facts/groups"
 )
 
 func TestGraylogIsTheOnlyReaderOfItsJournal(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/broker/retention"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

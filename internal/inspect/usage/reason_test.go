@@ -3,8 +3,8 @@ package usage
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/kafka/broker/retention"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

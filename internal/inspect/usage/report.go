@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/text/jsonvalue"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
+	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/base/text/timeunit"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // Reason is why data is still on the disk.

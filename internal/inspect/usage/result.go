@@ -3,8 +3,8 @@ package usage
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // Result is the result of kafsck usage: what fills a disk and, with --free, which files could be deleted.

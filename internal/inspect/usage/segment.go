@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/broker/retention"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

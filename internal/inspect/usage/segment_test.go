@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -3,8 +3,8 @@ package usage
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
 // This file chooses the other ways to get space, if the script of kafsck usage --free frees too little.

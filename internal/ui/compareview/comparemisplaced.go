@@ -3,10 +3,10 @@ package compareview
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

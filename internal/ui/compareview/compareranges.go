@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
-	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 const (

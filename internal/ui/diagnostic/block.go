@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/base/order"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/order"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/segments/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 

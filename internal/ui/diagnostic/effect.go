@@ -1,8 +1,8 @@
 package diagnostic
 
 import (
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // effectKind tells apart the findings of one code whose effects differ in more than their numbers and names. A block may

@@ -12,9 +12,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/segments/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 

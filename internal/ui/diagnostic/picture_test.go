@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui/page"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/dump"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/segments/dump"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

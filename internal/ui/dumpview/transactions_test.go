@@ -3,7 +3,7 @@ package dumpview
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/segments/dump"
 )
 
 func TestTransactionsNote(t *testing.T) {

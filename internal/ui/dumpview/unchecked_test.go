@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/dump"
-	"github.com/kafsck/kafsck/internal/dump/pattern"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/segments/dump"
+	"github.com/kafsck/kafsck/internal/segments/dump/pattern"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

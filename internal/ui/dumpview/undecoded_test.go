@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/segments/dump"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

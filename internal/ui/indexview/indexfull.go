@@ -3,10 +3,10 @@ package indexview
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/index"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/segments/index"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

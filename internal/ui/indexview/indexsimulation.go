@@ -5,10 +5,10 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/index"
-	"github.com/kafsck/kafsck/internal/index/simulate"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/segments/index"
+	"github.com/kafsck/kafsck/internal/segments/index/simulate"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

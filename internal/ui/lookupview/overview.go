@@ -3,8 +3,8 @@ package lookupview
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/lookup"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/segments/lookup"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/page"
 )

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/lookup"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/segments/lookup"
+	"github.com/kafsck/kafsck/internal/segments/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

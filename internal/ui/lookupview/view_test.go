@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/segments/lookup"
 )
 
 func TestNotesAboutTheLogStart(t *testing.T) {

@@ -3,7 +3,7 @@ package page
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 // This file draws a partition as an SVG bar for the HTML reports of sanity-check and recovery. The bar shows where the

@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/index/simulate"
-	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/segments/index/simulate"
+	"github.com/kafsck/kafsck/internal/segments/lookup"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 
-	"github.com/kafsck/kafsck/internal/index/simulate"
+	"github.com/kafsck/kafsck/internal/segments/index/simulate"
 )
 
 // With --html, kafsck draws a segment's log and index on a self-contained web page. That page has at most MaxBytes,

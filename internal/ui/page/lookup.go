@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/lookup"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/segments/lookup"
 )
 
 // This file describes what a broker does in a lookup, so that the HTML page and the terminal use the same words.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 )
 
 // functions format values in the HTML templates of the pages. "visible" escapes control characters and invisible ones

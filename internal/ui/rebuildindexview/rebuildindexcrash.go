@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/segments/triage"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
 )

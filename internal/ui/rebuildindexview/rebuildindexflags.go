@@ -3,9 +3,9 @@ package rebuildindexview
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/kafkaversion"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/kafkaversion"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/segments/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
 )

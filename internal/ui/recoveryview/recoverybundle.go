@@ -6,10 +6,10 @@ import (
 	"path"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/inspect/bundle"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/outage/facts"
+	"github.com/kafsck/kafsck/internal/outage/status"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

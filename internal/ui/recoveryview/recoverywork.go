@@ -3,8 +3,8 @@ package recoveryview
 import (
 	"time"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 )
 
 // showsWork reports whether it is known how much startup reads. A startup that fails stops at an unknown point.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/kafka/broker/startup"
 )
 
 func TestWorkText(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"io"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/sanity"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // hostile are names and texts that have broken other tools' output.

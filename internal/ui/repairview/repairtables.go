@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/repair"
-	"github.com/kafsck/kafsck/internal/repair/decision"
-	"github.com/kafsck/kafsck/internal/repair/planned"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/outage/repair"
+	"github.com/kafsck/kafsck/internal/outage/repair/decision"
+	"github.com/kafsck/kafsck/internal/outage/repair/planned"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )

@@ -6,9 +6,9 @@ import (
 	"os"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/repair/deletedlogs"
-	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/outage/repair/deletedlogs"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/salvage"
-	"github.com/kafsck/kafsck/internal/salvage/metadata"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/segments/salvage"
+	"github.com/kafsck/kafsck/internal/segments/salvage/metadata"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/segments/triage/faults"
 )
 
 func TestEachFaultCountsOnce(t *testing.T) {

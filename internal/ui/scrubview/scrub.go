@@ -3,11 +3,11 @@ package scrubview
 import (
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/facts/remote"
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/inspect/scrub"
-	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/outage/facts/remote"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

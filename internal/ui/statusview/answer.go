@@ -5,9 +5,9 @@ package statusview
 import (
 	"cmp"
 
-	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/outage/facts"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )

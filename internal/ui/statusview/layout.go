@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

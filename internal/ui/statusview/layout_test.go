@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/repair/impact"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/outage/facts"
+	"github.com/kafsck/kafsck/internal/outage/repair/impact"
+	"github.com/kafsck/kafsck/internal/outage/status"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/facts/survey"
-	"github.com/kafsck/kafsck/internal/repair/impact"
-	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/outage/facts/survey"
+	"github.com/kafsck/kafsck/internal/outage/repair/impact"
+	"github.com/kafsck/kafsck/internal/outage/status"
 )
 
 func TestOnlyAHoleInTheStatesOfTransactionsGetsAWarning(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/outage/status"
 )
 
 // LockedOutText names the transactional producers that can't write, and says what to do. It is "" if there is none.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/facts"
-	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/outage/facts"
+	"github.com/kafsck/kafsck/internal/outage/status"
 )
 
 func TestRemarksAboutApplications(t *testing.T) {

@@ -3,8 +3,8 @@ package statusview
 import (
 	"cmp"
 
-	"github.com/kafsck/kafsck/internal/facts"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/outage/facts"
 )
 
 var skippedNames = map[facts.SkippedCheck]string{

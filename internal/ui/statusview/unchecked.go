@@ -3,9 +3,9 @@ package statusview
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/outage/status"
 )
 
 // uncheckedLine names in a few words what a screen doesn't cover, or returns nil.

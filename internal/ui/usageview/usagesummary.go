@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/inspect/usage"
-	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

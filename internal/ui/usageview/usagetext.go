@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/inspect/usage"
-	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

@@ -1,0 +1,98 @@
+package remote
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/inventory"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+)
+
+// This file loads digests, so that a repair can take brokers on other machines into account.
+
+// Split separates the digests from the other paths of a command line.
+func Split(paths []string) (others, digests []string) {
+	for _, path := range paths {
+		if !digest.Is(path) {
+			others = append(others, path)
+		} else if !slices.ContainsFunc(digests, func(known string) bool { return logdir.Same(known, path) }) {
+			digests = append(digests, path)
+		}
+	}
+	return others, digests
+}
+
+// howToWriteDigest is the advice for a digest that is incomplete or out of date.
+const howToWriteDigest = `stop that broker, and run "kafsck scrub --digest FILE LOGDIR" there`
+
+// Load returns the brokers that these digests describe, and adds their cluster metadata to the store. It
+// skips the digests of brokers whose log dirs are in the store, so that the operator can give the same files
+// on every machine. If a digest is unusable or may be out of date, Load explains that through note.
+func Load(s *store.Store, paths []string, note func(format string, args ...any)) (brokers []*inventory.Broker, err error) {
+	from := make(map[int32]string) // the path of each broker's digest
+	for _, path := range paths {
+		h, err := readHeader(s, path)
+		switch {
+		case err != nil:
+			return nil, err
+		case slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool { return d.Node() == h.BrokerID }):
+			// The broker's own log dirs are available, so its digest isn't needed.
+		case h.Inventory == nil:
+			note("note: %s is not used, because a digest from a routine scrub has too little detail to plan a repair. To get a full digest of broker %d, %s", path, h.BrokerID, howToWriteDigest)
+		case from[h.BrokerID] != "":
+			return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
+		default:
+			// This is only a note, because a fresh digest looks just as old if the broker's disk was restored from a
+			// backup.
+			if ranSince(s, h.Inventory) {
+				note("note: %s is older than the last startup of broker %d; unless it was just written, %s", path, h.BrokerID, howToWriteDigest)
+			}
+			brokers = append(brokers, h.Inventory)
+			from[h.BrokerID] = path
+		}
+	}
+	for _, b := range brokers {
+		if b.Metadata != nil {
+			s.Learn(b.Metadata.Cluster(from[b.Node], b.ClusterID, b.Node))
+		}
+	}
+	return brokers, nil
+}
+
+// readHeader returns the header of a digest. It fails if the digest belongs to another cluster.
+func readHeader(s *store.Store, path string) (*digest.Header, error) {
+	f, err := digest.Open(s.FS(), path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	f.Dirs = []string{path} // so that an error names the file
+	for _, d := range s.Dirs() {
+		own, err := digest.HeaderOf(d)
+		if err != nil {
+			return nil, err
+		}
+		if err := f.SameCluster(own); err != nil {
+			return nil, fmt.Errorf("%w: give only digests of the same cluster", err)
+		}
+	}
+	return &f.Header, nil
+}
+
+// ranSince reports whether the available metadata shows that the broker has run since its digest was written. A
+// broker's epoch is the offset of its registration in the metadata log, and the broker is only unfenced once it has
+// read that far. So its own metadata log can't end before the epoch of a run that was unfenced. For example, if that is
+// 500, and the broker is registered with epoch 700 and unfenced, then the digest is from before that run.
+func ranSince(s *store.Store, b *inventory.Broker) bool {
+	return b.MetadataOffset >= 0 && slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool {
+		metadata := s.Cluster(d)
+		if metadata == nil || metadata.Brokers[b.Node] == nil {
+			return false
+		}
+		registered := metadata.Brokers[b.Node]
+		// A broker is fenced again after a controlled shutdown, but that flag stays set and shows that it has run.
+		return registered.Epoch > b.MetadataOffset && (!registered.Fenced || registered.InControlledShutdown)
+	})
+}

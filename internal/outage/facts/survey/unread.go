@@ -1,0 +1,177 @@
+package survey
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/disk/statefile/described"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/kafka/topics/txnstate"
+)
+
+// What wasn't read doesn't count as absent. This file says which copies could still show that records exist, or that a transaction
+// was committed. While there is one, no command that gives up or aborts those records may be recommended.
+
+// UnreadCopies are the copies of a log that could still settle a question, and weren't read. A backup never stands in for one of
+// them, because nothing shows how old it is.
+type UnreadCopies struct {
+	// Log is the name of the partition, or a pattern if it may be any partition of a topic.
+	Log string
+	// Brokers are known to have a replica.
+	Brokers []int32
+	// UnknownBrokers means that no file lists the replicas, as with ZooKeeper.
+	UnknownBrokers bool
+	// LogDirs means that a broker whose files were given may have a disk that wasn't given, or isn't mounted.
+	LogDirs bool
+}
+
+// Any reports whether there is such a copy.
+func (u UnreadCopies) Any() bool { return u.OnOtherBrokers() || u.LogDirs }
+
+// OnOtherBrokers reports whether a replica wasn't read.
+func (u UnreadCopies) OnOtherBrokers() bool { return u.UnknownBrokers || len(u.Brokers) > 0 }
+
+// Holders names the brokers in a sentence.
+func (u UnreadCopies) Holders() string {
+	const mostNamed = 5
+	if u.UnknownBrokers || len(u.Brokers) > mostNamed {
+		return "the other brokers"
+	}
+	return Brokers(u.Brokers)
+}
+
+// UnreadCopies returns the copies that may have records which all given copies lack.
+func (p *Partition) UnreadCopies() UnreadCopies {
+	// For example, an interrupted move between two disks leaves a copy on each.
+	mayBeOnOtherDisk := func(r *Replica) bool {
+		files := r.LogDir.Evidence
+		hasOneDisk := files.Broker.Mode == evidence.KRaft // a KRaft broker with several disks registers them
+		return files.DisksToAskFor() > 0 || r.MayBeOnUnknownDisk() && !hasOneDisk
+	}
+	return UnreadCopies{
+		Log:            p.Name.String(),
+		Brokers:        p.Unseen(),
+		UnknownBrokers: p.Assigned == nil && !p.AllSeen(),
+		// A partition that has left no trace looks the same whether its disk was replaced, or just isn't mounted.
+		LogDirs: slices.ContainsFunc(p.Local(), mayBeOnOtherDisk) || p.Vanished(),
+	}
+}
+
+// MayBeOnUnknownDisk reports whether a missing directory may have been moved to a disk that no file mentions.
+func (r *Replica) MayBeOnUnknownDisk() bool {
+	return r.DirectoryMissing() && r.LogDir.Evidence.HasHistory() && r.LogDir.Evidence.MayHaveUnknownDisks()
+}
+
+// Coordinators reads __transaction_state on first use, once for each cluster.
+type Coordinators struct {
+	Store *store.Store
+	// Leaders is the --leaders file, or nil.
+	Leaders *described.Cluster
+
+	byCluster map[string]txnstate.Producers
+	unread    map[coordinatorLog]UnreadCopies // thousands of open transactions may ask for the same
+}
+
+// coordinatorLog is the Log of some UnreadCopies, in the cluster of a log dir.
+type coordinatorLog struct {
+	dir  *logdir.Dir
+	name string
+}
+
+// States returns what the given copies of a cluster's __transaction_state last stored about each producer.
+func (c *Coordinators) States(ctx context.Context, cluster string) txnstate.Producers {
+	if c.byCluster == nil {
+		c.byCluster = make(map[string]txnstate.Producers)
+		c.unread = make(map[coordinatorLog]UnreadCopies)
+	}
+	if c.byCluster[cluster] == nil {
+		c.byCluster[cluster] = txnstate.ReadProducers(ctx, c.Store.CoordinatorLogs(cluster))
+	}
+	return c.byCluster[cluster]
+}
+
+// anyCoordinatorLog is the Log of a producer that no given copy knows.
+var anyCoordinatorLog = topics.TransactionState.String() + "-*"
+
+// UnreadCopies returns the replicas of __transaction_state that may show how a producer's transaction ended. The log dir d, which
+// may be nil, has its records. One replica isn't enough, because it may lag, or have lost its end in the same power cut.
+func (c *Coordinators) UnreadCopies(ctx context.Context, d *logdir.Dir, producerID int64) UnreadCopies {
+	log := coordinatorLog{d, anyCoordinatorLog}
+	if state := c.States(ctx, d.ClusterID())[producerID]; state != nil {
+		log.name = state.Partition
+	}
+	if _, isCached := c.unread[log]; !isCached {
+		c.unread[log] = c.findUnread(d, log.name)
+	}
+	return c.unread[log]
+}
+
+func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
+	assigned, isKnown := c.assignment(d)
+	unread := UnreadCopies{Log: log, UnknownBrokers: !isKnown}
+	dirs := slices.DeleteFunc(c.Store.Dirs(), func(o *logdir.Dir) bool { return o.ClusterID() != d.ClusterID() })
+	isGiven := func(node int32) bool {
+		return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && c.Store.DirEvidence(o).DisksToAskFor() == 0 })
+	}
+	for number, nodes := range assigned {
+		name := logdir.PartitionDir{Topic: topics.TransactionState.String(), Partition: number}
+		if log != anyCoordinatorLog && log != name.String() {
+			continue
+		}
+		isRead := func(node int32) bool {
+			return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && o.Has(name.Topic, name.Partition) })
+		}
+		// A given broker without the directory has nothing to add, for example because a repair lets it fetch the log again. But if
+		// that holds for all of them, the log is somewhere else.
+		holders := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return isRead(node) || isGiven(node) })
+		if len(holders) == 0 && !slices.ContainsFunc(nodes, isRead) {
+			holders = nodes
+		}
+		unread.Brokers = append(unread.Brokers, holders...)
+	}
+	slices.Sort(unread.Brokers)
+	unread.Brokers = slices.Compact(unread.Brokers)
+	return unread
+}
+
+// assignment returns the brokers of each partition of __transaction_state in the cluster of a log dir, if any file lists them.
+func (c *Coordinators) assignment(d *logdir.Dir) (assigned map[int32][]int32, isKnown bool) {
+	name := topics.TransactionState.String()
+	assigned = map[int32][]int32{}
+	if c.Leaders != nil && c.Leaders.Topics[name] != nil && c.Leaders.Topics[name].Complete() {
+		for number, line := range c.Leaders.Topics[name].Partitions {
+			assigned[number] = line.Replicas
+		}
+		return assigned, true
+	}
+	metadata := c.Store.Cluster(d)
+	if !metadata.HasRun() {
+		return nil, false
+	}
+	anyTopicID := statefile.ZeroUUID
+	if topic := metadata.Topic(name, anyTopicID); topic != nil {
+		for number, partition := range topic.Partitions {
+			assigned[number] = partition.Replicas
+		}
+	}
+	return assigned, true
+}
+
+// With joins the unread logs of the coordinators of two producers.
+func (u UnreadCopies) With(other UnreadCopies) UnreadCopies {
+	switch {
+	case !other.Any():
+		return u
+	case !u.Any():
+		return other
+	case u.Log != other.Log:
+		u.Log = anyCoordinatorLog
+	}
+	u.Brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(u.Brokers, other.Brokers))))
+	u.UnknownBrokers = u.UnknownBrokers || other.UnknownBrokers
+	return u
+}

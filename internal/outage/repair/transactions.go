@@ -1,0 +1,232 @@
+package repair
+
+// This file combines the questions about transactions, so that one command answers them all.
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/outage/facts/survey"
+	"github.com/kafsck/kafsck/internal/outage/repair/decision"
+	"github.com/kafsck/kafsck/internal/outage/repair/planned"
+	"github.com/kafsck/kafsck/internal/outage/repair/suggest"
+)
+
+// openTransactions are transactions whose outcomes the operator has to give.
+type openTransactions []*decision.OpenTransaction
+
+func transactionsIn(decisions []*decision.Decision) (all openTransactions) {
+	for _, d := range decisions {
+		if d.Transaction != nil {
+			all = append(all, d.Transaction)
+		}
+	}
+	return all
+}
+
+// recommended returns the only transactions whose answers may become a next step.
+func (all openTransactions) recommended() openTransactions {
+	return slices.DeleteFunc(slices.Clone(all), func(t *decision.OpenTransaction) bool { return !t.IsRecommended() })
+}
+
+func (all openTransactions) unread() (logs survey.UnreadCopies) {
+	for _, t := range all {
+		logs = logs.With(t.Unread)
+	}
+	return logs
+}
+
+func (all openTransactions) answerFlags() (flags advice.Command) {
+	for _, t := range all {
+		flag := "--abort"
+		if t.CommittedElsewhere {
+			flag = "--commit"
+		}
+		flags = append(flags, advice.Run().Flag(flag, t.String())...)
+	}
+	return flags
+}
+
+func (all openTransactions) areProven() bool {
+	return !slices.ContainsFunc(all, func(t *decision.OpenTransaction) bool { return !t.IsProven() })
+}
+
+func (all openTransactions) question() string {
+	if all.areProven() {
+		return "only other logs show how " + text.Count(len(all), "transaction") + " ended"
+	}
+	return "kafsck can't tell how " + text.Count(len(all), "transaction") + " ended"
+}
+
+// explainAnswers says what the answerFlags of a suggested command do.
+func (all openTransactions) explainAnswers() string {
+	var unknown, commits, aborts, likelyCommits, likelyAborts int
+	var caution string
+	for _, t := range slices.Backward(all) {
+		switch {
+		case t.IsSuggestion && t.CommittedElsewhere:
+			likelyCommits++
+		case t.IsSuggestion:
+			likelyAborts++
+		case t.CommittedElsewhere:
+			commits++
+		case t.AbortedByCoordinator:
+			aborts++
+		default:
+			unknown++
+			if t.MayStillCommit {
+				caution = ". Check the application first: " + t.String() + " hasn't timed out, and a later commit wouldn't undo the abort"
+			}
+		}
+	}
+	var does []string
+	add := func(verb string, count int, which string) {
+		switch {
+		case count == 0:
+		case does == nil:
+			does = append(does, verb+" "+text.Count(count, "transaction")+" "+which)
+		default:
+			does = append(does, verb+" "+text.Number(count)+" "+which)
+		}
+	}
+	add("aborts", unknown, "whose outcome is unknown")
+	add("commits", commits, "that other logs show as committed")
+	add("aborts", aborts, "that the coordinator shows as aborted")
+	add("commits", likelyCommits, "whose commit only timestamps suggest")
+	add("aborts", likelyAborts, "whose abort only timestamps suggest")
+	return "The command " + strings.Join(does, ", and ") + caution
+}
+
+// AnswerAtLostEnds returns the command that applies the plan, and ends the transactions that a crash has left open. It leaves
+// out those that an unread log may decide, and is the zero Step if none is left.
+func (plan *Plan) AnswerAtLostEnds() advice.Step {
+	open := transactionsIn(plan.Decisions).recommended()
+	if len(open) == 0 {
+		return advice.Step{}
+	}
+	return plan.Commands().Apply("repair the logs. "+open.explainAnswers(), open.answerFlags()...)
+}
+
+// answerAll returns one command for all questions about transactions and lost records. It is the zero Step if no transaction is
+// in question, or if AnswerAtLostEnds does the same.
+func (plan *Plan) answerAll() advice.Step {
+	var losses advice.Command
+	var cautions strings.Builder
+	for _, d := range plan.Decisions {
+		if d.Kind == decision.Lost {
+			losses = append(losses, d.AnswerFlags...)
+			cautions.WriteString(d.SurplusCaution)
+		}
+	}
+	open := transactionsIn(plan.Decisions)
+	onlyAtLostEnds := losses == nil && len(open.recommended()) == len(open)
+	if len(open) == 0 || onlyAtLostEnds {
+		return advice.Step{}
+	}
+	instruction := "find out how each transaction ended, and change --abort to --commit where the application committed"
+	if open.areProven() {
+		instruction = "give each transaction the outcome that other logs show"
+	}
+	if unread := open.unread(); unread.Any() {
+		instruction = suggest.WithoutCoordinatorLogs(unread) + ", " + instruction
+	}
+	if losses != nil {
+		instruction += ". The command also accepts the loss of the missing records" + cautions.String()
+	}
+	return plan.Commands().Apply(instruction, losses.With(open.answerFlags()...)...)
+}
+
+// AskForCoordinators returns the step that gets the unread logs which may show how transactions ended, with the answers for an
+// operator who can't. It is the zero Step if there are no such logs.
+func (plan *Plan) AskForCoordinators() advice.Step {
+	open := transactionsIn(plan.Decisions)
+	unread := open.unread()
+	if !unread.Any() {
+		return advice.Step{}
+	}
+	step := plan.Commands().StatusWithCoordinatorLogs(unread)
+	step.Why = open.question()
+	step.More = []advice.Step{plan.answerAll()}
+	return step
+}
+
+// askAboutTransactions returns what status says about a problem that waits for the outcome of a transaction. Unless a crash has
+// left it open and all logs were read, the operator has more to decide, so the step repairs nothing.
+func (plan *Plan) askAboutTransactions(d *decision.Decision) advice.Step {
+	switch {
+	case d.HasRecommendedOutcome():
+		return plan.AnswerAtLostEnds()
+	case d.Transaction != nil && d.Transaction.Unread.Any():
+		return plan.AskForCoordinators()
+	}
+	step := advice.Step{Why: transactionsIn(plan.Decisions).question(), Instruction: d.ShortAdvice}
+	if d.FollowUps != nil {
+		step.Instruction += " and " + d.FollowUps[0].ShortAdvice
+	}
+	step.More = []advice.Step{plan.Commands().SeePlan(), plan.answerAll()}
+	return step
+}
+
+// UnusedAnswers returns the flags --commit and --abort that name no transaction whose outcome is in question.
+func (plan *Plan) UnusedAnswers() (flags []string) {
+	add := func(flag string, answers []decision.TransactionID) {
+		for _, id := range answers {
+			if !slices.Contains(plan.usedAnswers, id) {
+				flags = append(flags, flag+" "+id.String())
+			}
+		}
+	}
+	add("--commit", plan.options.Commit)
+	add("--abort", plan.options.Abort)
+	return flags
+}
+
+// findContradictedAnswers sets ContradictedAnswers. The repair follows the operator all the same, who may know more than the logs.
+func (plan *Plan) findContradictedAnswers(ctx context.Context) {
+	for _, p := range plan.partitions {
+		if p.UsedAnswers == nil {
+			continue
+		}
+		for _, r := range p.Seen.Local() {
+			for _, t := range plan.Facts().Unfinished(ctx, r.CheckResult) {
+				id := decision.TransactionID{Partition: p.Seen.Name.String(), FirstOffset: t.LastRunOffset}
+				commits := slices.Contains(plan.options.Commit, id)
+				outcome := t.Outcome()
+				if outcome == nil || commits == outcome.Committed || !slices.Contains(p.UsedAnswers, id) {
+					continue
+				}
+				answer := Answer{TransactionID: id, Commits: commits, IsRefuted: outcome.IsProven}
+				if !slices.Contains(plan.ContradictedAnswers, answer) {
+					plan.ContradictedAnswers = append(plan.ContradictedAnswers, answer)
+				}
+			}
+		}
+	}
+}
+
+// Answer is the outcome that --commit or --abort gives a transaction.
+type Answer struct {
+	decision.TransactionID
+	Commits bool
+	// IsRefuted means that other logs prove the other outcome, and don't just suggest it.
+	IsRefuted bool
+}
+
+// forgetAppliedAnswers keeps the next command from repeating an answer whose marker has been written.
+func (a *Applied) forgetAppliedAnswers() {
+	for _, p := range a.partitions {
+		isRewritten := slices.ContainsFunc(p.Replicas, func(r *planned.Replica) bool { return r.Rewritten })
+		if p.Pending != nil || !isRewritten {
+			continue
+		}
+		for _, id := range p.UsedAnswers {
+			flags := a.options.DecisionFlags
+			if value := slices.Index(flags, advice.Literal(id.String())); value > 0 {
+				a.options.DecisionFlags = slices.Concat(flags[:value-1], flags[value+1:])
+			}
+		}
+	}
+}

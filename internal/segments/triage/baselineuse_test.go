@@ -1,0 +1,87 @@
+package triage
+
+import (
+	"path"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+func TestWhatBecomesOfABaseline(t *testing.T) {
+	at := func(code finding.Code, file string) *finding.Finding {
+		f := sample(code)
+		f.File = file
+		return f
+	}
+	log := at(finding.BatchCRCMismatch, "in/a-0/0.log")
+	index := at(finding.IndexNotIncreasing, "in/b-0/0.index")
+	note := at(finding.OffsetGap, "in/c-0/0.log")
+	note.Severity = finding.Info
+	all := extentOfRun{paths: []string{"in"}}
+	type findings = []*finding.Finding
+	for _, c := range []struct {
+		name   string
+		run    extentOfRun
+		found  findings
+		ignore finding.Code
+		want   string // the names of the files that are gone, or why nothing has matched
+	}{
+		{"all are still there", all, findings{log, index}, "", ""},
+		{"one was repaired", all, findings{log}, "", "0.index"},
+		{"both were repaired", all, nil, "", "0.log 0.index unused"},
+		{"the working directory", extentOfRun{paths: []string{"."}}, findings{log}, "", "0.index"},
+		{"one is only hidden", all, findings{log, index}, index.Code, ""},
+		{"the damage looks different", all, findings{at(finding.LogGarbage, log.File), index}, "", ""},
+		{"the index's log is unreadable", all, findings{log, at(finding.IOError, "in/b-0/0.log")}, "", ""},
+		{"its directory is unreadable", all, findings{log, at(finding.IOError, "in/b-0")}, finding.IOError, ""},
+		{"new damage elsewhere", all, findings{log, at(finding.LogGarbage, "in/d-0/0.log")}, "", "0.index"},
+		{"only one partition was named", extentOfRun{paths: []string{"in/a-0"}}, findings{log}, "", ""},
+		{"a named log was repaired", extentOfRun{paths: []string{log.File}}, nil, "", "0.log unused outside"},
+		{"a topic was chosen", extentOfRun{paths: all.paths, filter: logdir.Filter{Topic: "b"}}, nil, "", "0.index unused"},
+		{"segments were chosen", extentOfRun{paths: all.paths, filter: logdir.Filter{Newest: 1}}, nil, "", "unused"},
+		{"only headers were read", extentOfRun{paths: all.paths, depth: sanity.Headers}, findings{index}, "", ""},
+		{"a path with the same beginning", extentOfRun{paths: []string{"i"}}, nil, "", "unused outside"},
+		{"an absolute path", extentOfRun{paths: []string{"/in"}}, findings{at(log.Code, "/"+log.File)}, "", "unused outside /in/a-0/0.log"},
+		{"another working directory", extentOfRun{paths: []string{"."}}, findings{at(log.Code, "a-0/0.log")}, "", "unused outside a-0/0.log"},
+		{"a bundle", extentOfRun{}, nil, "", "unused"},
+	} {
+		rules := Rules{FailOn: finding.Error, Ignore: []finding.Code{c.ignore}, Baseline: baselineOf(t, log, index, note)}
+		check := func(emit Emit) (sanity.Summary, error) {
+			for _, f := range c.found {
+				_ = emit(new(*f))
+			}
+			return sanity.Summary{}, nil
+		}
+		result, err := rules.apply(t.Context(), check, func(*finding.Finding) error { return nil }, func(string) {}, c.run)
+		if got := describeUse(result.Baseline); err != nil || got != c.want {
+			t.Errorf("%s: got %q, want %q (%v)", c.name, got, c.want, err)
+		}
+	}
+}
+
+func describeUse(use BaselineUse) string {
+	var words []string
+	for _, known := range use.Gone {
+		words = append(words, path.Base(known.File))
+	}
+	if use.Unused {
+		words = append(words, "unused")
+	}
+	if use.Outside != nil {
+		words = append(words, "outside")
+	}
+	return strings.TrimSpace(strings.Join(append(words, use.FoundAs), " "))
+}
+
+func TestLossOfAllLogsStaysKnownWithItsCorrectedOffsets(t *testing.T) {
+	was := finding.At(finding.RecordsMissing, "in/a-0/00000000000000001800.log")
+	was.Offset, was.LastOffset = 0, 2195
+	is := was
+	is.Offset = 1800
+	if !baselineOf(t, &was).Has(&is) || baselineOf(t, &is).Has(&was) {
+		t.Error("only the smaller loss may count as known")
+	}
+}

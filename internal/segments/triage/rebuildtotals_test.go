@@ -1,0 +1,127 @@
+package triage
+
+import (
+	"io/fs"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/rebuild"
+)
+
+func totalsOf(o rebuild.Options, plans ...rebuild.Plan) *RebuildTotals {
+	totals := NewRebuildTotals(&o)
+	for i := range plans {
+		totals.Add(&plans[i])
+	}
+	return totals
+}
+
+func TestTheStateOfAnOldFile(t *testing.T) {
+	old := new(rebuild.Before)
+	for _, c := range []struct {
+		name    string
+		inPlace bool
+		damage  *rebuild.Damage
+		file    rebuild.Index
+		want    FileState
+	}{
+		{"identical", false, new(rebuild.Damage), rebuild.Index{Before: old, Identical: true}, FileCorrect},
+		{"different", false, nil, rebuild.Index{Before: old}, FileCorrect},
+		{"damaged", false, nil, rebuild.Index{Damaged: true}, FileNeeded},
+		{"after a crash", false, nil, rebuild.Index{Damaged: true, LeftToRecovery: true}, FileRecovered},
+		{"in place after a crash", true, nil, rebuild.Index{Damaged: true, LeftToRecovery: true}, FileNeeded},
+		{"unreadable", false, nil, rebuild.Index{Unreadable: true}, FileUnreadable},
+		{"absent", false, nil, rebuild.Index{}, FileOptional},
+		{"absent beside damage", false, new(rebuild.Damage), rebuild.Index{}, FileUnverified},
+		{"past a cut log", false, nil, rebuild.Index{Before: old, PastLog: true}, FilePastLog},
+		{"beside an unfinished write", false, &rebuild.Damage{InUse: true}, rebuild.Index{Before: old}, FileCorrect},
+	} {
+		totals := NewRebuildTotals(&rebuild.Options{InPlace: c.inPlace})
+		if got := totals.StateOf(&rebuild.Plan{Damage: c.damage}, &c.file); got != c.want {
+			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestWhatAPlanSaysAboutItsLog(t *testing.T) {
+	fault := &finding.Finding{Severity: finding.Error}
+	warning := &finding.Finding{Severity: finding.Warning}
+	lost := []finding.Finding{*fault}
+	type verdict struct{ isDamaged, leavesError, isRefused bool }
+	for _, c := range []struct {
+		name string
+		plan rebuild.Plan
+		want verdict
+	}{
+		{"intact", rebuild.Plan{}, verdict{}},
+		{"indexed in part", rebuild.Plan{Damage: new(rebuild.Damage)}, verdict{true, true, false}},
+		{"too new", rebuild.Plan{Damage: &rebuild.Damage{TooNew: true}}, verdict{false, true, false}},
+		{"an expected end", rebuild.Plan{Damage: &rebuild.Damage{Tail: true}, DamagedBytes: warning}, verdict{}},
+		{"wrong offsets", rebuild.Plan{OffsetFault: fault}, verdict{true, true, false}},
+		{"damage that recovery accepts", rebuild.Plan{DamagedBytes: fault}, verdict{true, true, false}},
+		{"spared", rebuild.Plan{Spared: true}, verdict{true, false, false}},
+		{"cut", rebuild.Plan{Lost: lost}, verdict{true, true, false}},
+		{"cut by a crash", rebuild.Plan{Lost: lost, LostEnd: true}, verdict{false, true, false}},
+		{"refused", rebuild.Plan{Damage: new(rebuild.Damage), Err: rebuild.ErrDamaged}, verdict{true, true, true}},
+		{"deleted by a broker", rebuild.Plan{Err: new(logdir.GoneError)}, verdict{}},
+	} {
+		c.plan.Log = "t-0/0.log"
+		totals := totalsOf(rebuild.Options{}, c.plan)
+		if got := (verdict{totals.Logs.FirstDamaged != "", totals.Outcome == outcome.Damage, totals.Segments.Refused > 0}); got != c.want {
+			t.Errorf("%s: got %+v", c.name, got)
+		}
+	}
+}
+
+func TestOnlyTheErrorsThatStayFailARebuild(t *testing.T) {
+	const index, timeIndex = "t-0/0.index", "t-0/0.timeindex"
+	wrong := finding.Finding{File: index, Severity: finding.Error}
+	slow := finding.Finding{File: index, Severity: finding.Warning}
+	for _, c := range []struct {
+		name     string
+		findings []finding.Finding
+		files    []rebuild.Index
+		want     outcome.Outcome
+	}{
+		{"not written", []finding.Finding{wrong}, []rebuild.Index{{File: index}}, outcome.Damage},
+		{"written", []finding.Finding{wrong}, []rebuild.Index{{File: index, Written: index}}, outcome.Fine},
+		{"another file is written", []finding.Finding{wrong}, []rebuild.Index{{File: index}, {File: timeIndex, Written: timeIndex}}, outcome.Damage},
+		{"only slow", []finding.Finding{slow}, []rebuild.Index{{File: index}}, outcome.Fine},
+		{"stays missing", nil, []rebuild.Index{{File: index, Missing: &wrong}}, outcome.Damage},
+		{"was missing", nil, []rebuild.Index{{File: index, Missing: &wrong, Written: index}}, outcome.Fine},
+	} {
+		if got := totalsOf(rebuild.Options{}, rebuild.Plan{Log: "t-0/0.log", Findings: c.findings, Files: c.files}).Outcome; got != c.want {
+			t.Errorf("%s: outcome %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestTheTotalsOfARebuild(t *testing.T) {
+	old := new(rebuild.Before)
+	totals := totalsOf(rebuild.Options{OutDir: "out", Verify: true},
+		rebuild.Plan{Log: "a-0/0.log", Files: []rebuild.Index{
+			{File: "a-0/0.index", Damaged: true, Written: "out/a-0/0.index", Entries: 3, Verified: 2},
+			{File: "a-0/0.timeindex", Before: old, Identical: true},
+			{File: "a-0/0.txnindex", Before: old, Kept: true, Sparse: true, Written: "out/a-0/0.txnindex"},
+		}},
+		rebuild.Plan{Log: "a-0/9.log", Unread: true},
+		rebuild.Plan{Log: "b-0/0.log", Err: fs.ErrExist},
+	)
+	wantFiles := FileTotals{
+		All: 3, Correct: 2, Needed: 1, Advisable: 1, Identical: 1, SameBytes: 1, Written: 2, Unneeded: 1, ReplacedUnneeded: 1,
+		OnlyCorrect: []string{"a-0/0.txnindex"}, Kept: []string{"a-0/0.txnindex"}, SparseIn: []string{"a-0"},
+		Verified: 2, VerifiedEntries: 3, ConfirmedEntries: 2,
+	}
+	wantSegments := SegmentTotals{All: 3, Compared: 1, PassedQuickCheck: 1, Refused: 1, RefusedUncompared: 1, OutDirUsed: true}
+	wantNeeded := NeededFiles{
+		Paths: []string{"a-0/0.index"}, Partitions: []string{"a-0"},
+	}
+	diff := cmp.Diff(wantFiles, totals.Files) + cmp.Diff(wantSegments, totals.Segments) + cmp.Diff(wantNeeded, totals.Needed)
+	if diff != "" || len(totals.Partitions) != 2 {
+		t.Errorf("in %q: %s", totals.Partitions, diff)
+	}
+}
