@@ -3,6 +3,8 @@
 // read the .log. Only a caller that reads both can check whether an entry
 // matches the log.
 //
+// To read the source, begin with offset.go, which has the entries and the reader of an .index.
+//
 // Each kind has a reader, which takes the file, its size, and the base offset
 // in its name. This finds the position from which to scan the .log for an offset:
 //

@@ -1,6 +1,8 @@
 // Package recordbatch reads the contents of .log and KRaft .checkpoint files:
 // record batches of format v2, and the messages of v0 and v1.
 //
+// To read the source, begin with header.go, which defines a [Batch], and then read scanner.go.
+//
 // A [Scanner] walks the batches of a file and verifies their checksums, and a
 // [Decoder] yields the records of one batch:
 //

@@ -1,6 +1,8 @@
 // Package ui has what the output of all commands shares: the Printer, tables, findings, suggested steps and exit codes.
 // A view prints the result of one command, and is a package below this one, such as lookupview. Neither reads logs.
 //
+// Begin with printer.go.
+//
 // These terms are used throughout:
 //
 //   - To quote a text means to escape the characters that are unsafe for a terminal.

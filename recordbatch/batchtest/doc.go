@@ -1,6 +1,8 @@
 // Package batchtest writes the files of a Kafka partition for tests: intact
 // ones, unusual but legal ones, and damaged ones.
 //
+// To read the source, begin with batch.go, which builds one batch.
+//
 // It has its own encoder and does not import package recordbatch, so that the
 // encoder and the decoder check each other. With each file it returns what a
 // reader must find in it ([Content]) and, for damage, where it is ([Expect]).

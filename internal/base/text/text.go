@@ -1,5 +1,3 @@
-// Package text formats numbers, sizes, times and names for people. Exact values
-// belong in JSON.
 package text
 
 import (

@@ -1,6 +1,8 @@
 // Package oracle runs the real Apache Kafka on files, to compare its results with
 // those of kafsck.
 //
+// Begin with client.go, where Open starts the harness.
+//
 // All of it has the build tag kafka and is only used by tests:
 //
 //	k := oracle.Open(t)

@@ -2,6 +2,8 @@
 // that. A torn last batch is damage after a clean shutdown, but not after a crash, and a deleted segment leaves only intact
 // batches.
 //
+// Begin with scan.go, which a reader calls for each log.
+//
 // A reader gets the chosen logs from [store.Store.Walk], and then needs two calls:
 //
 //   - [Assessor.Scan] yields the batches of some logs with their findings already rated, and what is missing beside each log.

@@ -3,6 +3,8 @@
 // once, when it is first needed. Every command takes a Store, so all commands agree about the same
 // files, however these were named.
 //
+// Begin with store.go, where [Open] resolves the paths of a run.
+//
 // A Store doesn't check any file, and keeps no listing of a partition that wasn't named. Several
 // goroutines may use it.
 //

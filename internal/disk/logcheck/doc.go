@@ -1,6 +1,8 @@
 // Package logcheck decides, for all commands, which batches of a log are in place, which offsets a fault affects, and
 // what an incomplete end of a log means.
 //
+// Begin with walk.go.
+//
 // No checksum covers the base offset of a batch, so only its neighbours can show that it is wrong. A command passes the
 // batches of a file to a [Walk], which keeps the last offset that it trusts. Each batch is drawn here as its offsets:
 //

@@ -4,6 +4,8 @@
 // small files once, and a View holds a partition as it was at one moment while a
 // running broker changes it. The package never writes.
 //
+// Begin with fs.go, and then read dir.go, partition.go and view.go.
+//
 // Two rules keep a running broker's changes from looking like faults. A file and its neighbours come from one View, also if
 // the user has named the file (targetview.go). And only a path that the user has named must exist: a path that kafsck has
 // listed is "gone" if the broker has since deleted or replaced it (gone.go).

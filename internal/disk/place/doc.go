@@ -1,5 +1,7 @@
 // Package place writes files. It is the only package that does.
 //
+// Begin with open.go, which opens a directory for writing, and then read file.go, which replaces one file.
+//
 // # What is written
 //
 //   - [Open] is for a directory of results: new, empty, or left by an earlier run.

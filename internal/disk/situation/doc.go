@@ -2,6 +2,8 @@
 // normal or damaged depending on these: a log that ends inside a batch is being written if a broker is running, is
 // truncated by recovery after a crash, and is incomplete for good in a copy.
 //
+// Begin with facts.go, which lists the circumstances, and then read derive.go, which works them out.
+//
 // A check calls [Of] or [OfFile] once, and passes the [Facts] to its rules. Each [Fact] has a [Source], and stays
 // unknown if no file shows it. The facts only depend on the files, and never on which directory the user has named,
 // or on today's date.

@@ -2,6 +2,8 @@
 // producer snapshots, offset and leader epoch checkpoints, partition.metadata, meta.properties,
 // .kafka_cleanshutdown and quorum-state. It also reads server.properties.
 //
+// Each kind of file has its own source file. Begin with checkpoint.go, which is typical.
+//
 // Every reader takes an io.ReaderAt and the size of the file. It reads nothing else and never
 // writes. For a damaged file, it returns the values that could be read, together with an *Error.
 // That has the position of the fault, its kind (test it with errors.Is against the Err… variables),

@@ -1,6 +1,8 @@
 // Package advice describes what an operator should do next. Other packages return steps whose commands are
 // lists of words, and only the printer quotes those words for a shell.
 //
+// Begin with step.go, which defines a [Step].
+//
 // # Commands that write
 //
 // People repeat a command after an error, or take it from the shell's history days later. So a shell command that writes

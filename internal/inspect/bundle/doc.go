@@ -1,6 +1,8 @@
 // Package bundle makes a support bundle of a broker's files: everything needed to
 // diagnose them, and nothing of the records' content.
 //
+// Begin with bundle.go, where [Write] makes the archive.
+//
 // Only what is explicitly allowed goes into a bundle:
 //
 //   - Batches: the fields of their headers, as numbers, but no checksums. Records, if

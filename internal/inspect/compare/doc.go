@@ -1,5 +1,7 @@
 // Package compare compares the replicas of partitions.
 //
+// Begin with partitions.go, where [Sets] compares digests, and then read compare.go, where [Replicas] compares batches.
+//
 // Sets compares all copies of all partitions by their digests, which have the leader epochs and a
 // checksum for each range of offsets (package digest). It computes a digest from the log files, or loads
 // one that was written on a broker. The leader epochs show diverging histories, the checksums show which

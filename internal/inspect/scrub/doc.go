@@ -2,6 +2,8 @@
 // and a share of the older data. It finds bits that flipped in data that nobody reads, before a failure makes this
 // copy the last one. When it reads a closed segment, it also checks that segment's indexes.
 //
+// Begin with scrub.go, where [Run] lists the steps.
+//
 // Scrub keeps its progress in a state directory. It records each segment there as soon as it was read, so a killed
 // scrub continues where it stopped. A segment is identified by its path, size and modification time. Compaction or
 // restoring a copy changes those, so the file then counts as a new segment. A bit that flips on disk doesn't

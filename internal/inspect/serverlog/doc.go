@@ -1,5 +1,7 @@
 // Package serverlog finds the cause of a failure in what a broker logged.
 //
+// Begin with serverlog.go, where [Read] turns a log into a diagnosis. The known messages are in the files reasons_*.go.
+//
 // A log is here a text such as server.log, and never a partition's segment. It can cover several runs of the broker,
 // each from one startup to the next. An entry is one logged message with its stack trace. It is fatal if its wording
 // says that the broker or a log dir stops. A run goes through stages, and has passed a message if its startup went on

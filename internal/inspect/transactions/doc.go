@@ -1,6 +1,8 @@
 // Package transactions reports the transactions in a partition's log: which are open, committed or aborted, and
 // which one holds back the last stable offset.
 //
+// Begin with read.go.
+//
 // It has two sources. First it replays the log as a broker does (package producerstate), except that it
 // continues after damage and begins without a producer snapshot. That gives what the log itself shows. The list
 // of open transactions, however, comes from a simulation of the broker's next startup (package startup), which

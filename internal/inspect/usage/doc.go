@@ -3,6 +3,8 @@
 // deletion of topics have not removed yet, and for which reason. It also proposes
 // which files to delete first.
 //
+// Begin with usage.go, where [Scan] measures the log dirs.
+//
 // It reads small files, the first bytes of each log and the last entry of each time
 // index, so it answers within seconds on terabytes. The rules are those of
 // UnifiedLog.deleteOldSegments and LogCleanerManager.

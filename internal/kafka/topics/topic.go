@@ -1,5 +1,3 @@
-// Package topics decodes the records of Kafka's internal topics, and renders them
-// as Kafka's dump tool does and as JSON.
 package topics
 
 import (

@@ -1,6 +1,8 @@
 // Package repair makes one plan for all problems of a cluster's log dirs, and carries it out. Packages facts and survey
 // find the problems; what to do about them is decided only here.
 //
+// Begin with plan.go for the result, and then read stages.go, which calls the stages of planning in order.
+//
 // The plan consists of steps (package planned) and decisions (package decision). A copy of a partition is a replica or
 // a backup. Each replica gets the first of these remedies that is enough:
 //

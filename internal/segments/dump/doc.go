@@ -2,6 +2,8 @@
 // byte to the output of Kafka's DumpLogSegments if Kafka can read them, or as one JSON
 // object per line.
 //
+// Begin with dump.go, where [Run] visits the files, and then read log.go, which dumps one log.
+//
 // # Terms
 //
 // "Kafka's tool" is kafka-dump-log.sh. A run is one dump with its options, and writes through its sink. An item is a

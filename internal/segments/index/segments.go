@@ -1,5 +1,3 @@
-// Package index implements the index command. It lists the entries of index files, checks each
-// against the log, and simulates the indexes that other settings would give.
 package index
 
 import (

@@ -5,6 +5,8 @@
 //   - The broker's search (broker.go) trusts the indexes and the batch headers as Kafka does. It ends with a batch,
 //     with nothing, or with a failure.
 //
+// Begin with lookup.go, which runs both searches for each partition.
+//
 // compare.go explains a difference between the two answers.
 //
 // The steps for an offset (UnifiedLog.read, LocalLog.read,

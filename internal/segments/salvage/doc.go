@@ -1,6 +1,9 @@
 // Package salvage copies every intact batch of a partition, even after damage, into new segments that a broker
 // loads.
 //
+// Begin with salvage.go, which has the entry point [Save], and then read job.go, which configures the salvage of one
+// partition.
+//
 // # How it reads
 //
 // Package intact decides which batches of a replica are valid. If there are several replicas, package align merges

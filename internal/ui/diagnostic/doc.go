@@ -1,6 +1,8 @@
 // Package diagnostic lays out the findings of a check for people, as a compiler does with its errors. It returns
 // lines of text, and neither reads nor writes anything.
 //
+// Begin with block.go, which lays out one finding.
+//
 //	error batch-crc-mismatch: a batch's checksum is wrong
 //	  place:  orders-0/00000000000000000450.log, position 5880 (offsets 477–481)
 //	  found:  …

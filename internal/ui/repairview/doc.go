@@ -1,2 +1,4 @@
 // Package repairview prints the result of kafsck repair: a plan and its questions, or what was applied or undone.
+//
+// Begin with repair.go.
 package repairview

@@ -1,6 +1,8 @@
 // Package crash recognises what an ordinary power cut or crash leaves in a log dir, so that every command can treat it
 // as one event.
 //
+// Begin with crash.go, which says which findings are lost ends.
+//
 // A broker doesn't flush its newest segments. If its machine stops, nearly every log loses its last seconds. Such a
 // "lost end" is missing altogether, or is a torn batch, zeros, or a batch that ends in zeros:
 //

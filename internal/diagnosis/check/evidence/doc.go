@@ -1,6 +1,8 @@
 // Package evidence compares the files of a partition with each other. It finds out which offsets
 // existed and are gone, and which data the broker removes at its next startup.
 //
+// Begin with partitionstate.go for the rules about one partition, or with dir.go for those about a log dir.
+//
 // A log that lost its end looks like a shorter log. But an index may still have later offsets, a
 // producer snapshot a later number in its name, and a checkpoint a later high watermark, or the
 // next segment may begin later than this one ends. Each of them is evidence that the offsets up to

@@ -6,6 +6,8 @@
 //	for each batch of the log: x.Batch(b), for each damaged range: x.Damage(from, to)
 //	findings := x.End(end)
 //
+// Begin with rules.go, which has the rules for a single entry.
+//
 // The rules hold for every Kafka release that wrote such files. The numbers in parentheses are Kafka versions:
 //
 //   - An entry of an .index is right if a batch begins at its position and its

@@ -1,5 +1,7 @@
 // Package intact reads the usable batches of a log that may be damaged.
 //
+// Begin with read.go, which has the entry point [Read].
+//
 // A batch is usable if its checksum is right and its offsets fit. The checksum doesn't cover the
 // base offset, so the neighbors must confirm it. Below, each batch is drawn as its offsets, in the
 // order of the file:

@@ -1,5 +1,7 @@
 // Package loose decides whether a partition needs the records in files that its broker doesn't serve.
 //
+// Begin with compare.go.
+//
 // A *loose* file is such a log. It may be a renamed segment, a log in a directory such as orders-0.bak, or a log in a second
 // directory of the partition on another disk. [Compare] compares each of its intact batches with the partition's log:
 //

@@ -1,5 +1,7 @@
 // Package tier says which offsets of a partition are in remote storage, as far as a broker's files show that.
 //
+// Begin with range.go.
+//
 // A broker of a tiered topic deletes old local segments without moving the log start offset. The offsets between the
 // log start and the first local segment are the partition's *remote range*:
 //

@@ -1,6 +1,8 @@
 // Package align compares the replicas of a partition batch by batch, and decides for each offset
 // whether a replica holds it, has lost it, or never had to have it.
 //
+// Begin with merge.go.
+//
 // # The merge
 //
 // A Merger reads all replicas by offset. If they have different batches, the leader epochs decide,

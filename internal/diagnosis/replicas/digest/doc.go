@@ -1,6 +1,8 @@
 // Package digest makes digests of partitions: a few hundred bytes by which replicas can be compared without
 // their data.
 //
+// Begin with partition.go, which defines the digest of one partition.
+//
 // # The sum
 //
 // The CRC of a v2 batch covers everything after its first 21 bytes. Those 21 bytes (base offset, length, leader

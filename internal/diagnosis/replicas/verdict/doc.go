@@ -2,6 +2,8 @@
 // never had to have it. It works on inventories, which summarise each copy's offsets, and reads no
 // files.
 //
+// Begin with verdict.go, which has the entry point [Decide].
+//
 // Each copy has a role. An in-sync replica must have every committed record. A candidate may be elected,
 // although nothing shows that it has them all. A follower can't be elected before it has caught up.
 //

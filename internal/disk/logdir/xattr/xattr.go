@@ -1,5 +1,3 @@
-// Package xattr reads the extended attributes of files, and interprets those that
-// hold POSIX access control lists. Only on Linux does a file have any.
 package xattr
 
 // Set is the extended attributes of a file, by name.

@@ -4,6 +4,8 @@
 // of the recovery: how many bytes remain, where and why the log is truncated,
 // the three indexes, leader epochs, and the producer state.
 //
+// Begin with segment.go, where [Segment] recovers one log.
+//
 // It models Kafka and doesn't check the log otherwise. It accepts what Kafka
 // accepts (a magic of 3, a wrong record count, records that can't be decoded).
 // An exception that Kafka throws is part of the result.

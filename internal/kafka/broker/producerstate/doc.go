@@ -3,6 +3,8 @@
 // and ProducerAppendInfo of Kafka, in the mode in which a broker replays a log
 // (AppendOrigin.REPLICATION).
 //
+// Begin with state.go, which defines a [State].
+//
 // A State begins empty, or with a producer snapshot (Load). The caller passes
 // it every batch of format v2 in the order of the log (Append). It knows which
 // transactions are open. When a marker completes one, Append returns it with

@@ -3,6 +3,8 @@
 // names and sizes of a partition's files, and applies the steps of the loader to that copy. It
 // reads the same contents as a broker.
 //
+// Begin with prediction.go for the result, and then read load.go, which has the steps of the loader.
+//
 //	prediction, err := startup.Partition(ctx, partition, options)
 //	prediction.Loads, prediction.Failure, prediction.LogEnd, prediction.Decisions, prediction.Lost …
 //

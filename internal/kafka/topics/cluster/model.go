@@ -1,6 +1,3 @@
-// Package cluster replays a controller's metadata log, __cluster_metadata, from its
-// newest intact checkpoint on. The result is the controller's state: features,
-// brokers, topics, partitions, configs, ACLs and quotas.
 package cluster
 
 import (

@@ -1,10 +1,3 @@
-// Package message reads the messages that Kafka keeps in its own topics and in
-// control records: offsets, groups, transactions, share groups, cluster metadata,
-// tiered storage and quorum control.
-//
-// Kafka generates a class for each from a schema file. Here the schemas are tables
-// (tables_*.go, written by go generate from the schema files in Kafka's jars) and
-// one interpreter reads them all.
 package message
 
 //go:generate go run -tags gen ./gen

@@ -1,5 +1,3 @@
-// Package topiclog reads the logs of Kafka's internal topics from disk. It returns
-// decoded records and control records in order, and reports damage.
 package topiclog
 
 import (

@@ -2,6 +2,8 @@
 // to the report of package facts, which has checked each partition directory by itself. A copy is a replica
 // or a backup of one. Package repair then decides what to do about the faults.
 //
+// Begin with survey.go, where [Read] lists the steps.
+//
 // Each partition goes through these stages:
 //
 //	gather   its replicas in the log dirs, in backups, and in digests (summaries from other machines)

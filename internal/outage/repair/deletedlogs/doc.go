@@ -1,6 +1,8 @@
 // Package deletedlogs rescues the logs that somebody has deleted beside a running broker. It needs Linux, where such a
 // log can be read through /proc for as long as the broker has it open.
 //
+// Begin with rescue.go, which plans the rescue, and then read apply.go.
+//
 // A single copy isn't enough, because the broker goes on appending to the deleted file. Copying after the shutdown
 // isn't either: a container ends together with its broker, and a supervisor may start the next broker at once. So a
 // rescue copies each log while the broker runs, tells the operator to stop the broker, and appends what is new until the

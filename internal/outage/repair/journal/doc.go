@@ -1,6 +1,8 @@
 // Package journal applies the changes of a repair so that an interrupted run can be resumed, and
 // so that all changes can be undone.
 //
+// Begin with journal.go.
+//
 // The changes of one [Journal.Apply] are a round. A round consists of steps, each of which replaces, creates or
 // moves away one file or directory. It has three parts:
 //

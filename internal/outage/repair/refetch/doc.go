@@ -1,6 +1,8 @@
 // Package refetch decides whether Kafka can repair a replica itself. Either startup truncates the damaged end and the
 // broker fetches the rest from the leader, or the repair moves the directory away and the broker fetches everything.
 //
+// Begin with elections.go, which says when a fetch is safe.
+//
 // That is only safe if the replica can't be elected before it has caught up, because the others would then truncate
 // their intact logs to its end. Usually the broker is neither in sync nor eligible, which is proof enough. But after a
 // clean shutdown, it stays among the eligible leader replicas (ELR) of each partition that fell below

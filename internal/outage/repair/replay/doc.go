@@ -3,6 +3,8 @@
 // the other replicas, and backups. It reads the same evidence as the planner, but has its own rules, and is only told
 // which offsets the plan gives up.
 //
+// Begin with replay.go, where [Check] lists the checks.
+//
 // An input proves that the records in it existed. Where it has a gap without damage, it also shows that compaction
 // may have removed records. Below, "before" is the replica before the repair, and "other" is another replica. k=1
 // is a value, k=× a tombstone, ? a damaged batch, and a dot an offset without a record:

@@ -1,5 +1,7 @@
 // Package rewrite produces and checks the batches of a new log for one replica. It writes no file.
 //
+// Begin with log.go.
+//
 // Package merge describes the new log as a target, which consists of pieces. Each piece is a range of offsets from one
 // copy of the partition, or a hole if no copy has those offsets:
 //

@@ -2,6 +2,8 @@
 // with another index.interval.bytes or segment.bytes, and what lookups would cost
 // then.
 //
+// Begin with rule.go, which says when a broker adds an entry.
+//
 // The rules are those of an appending broker since 4.0.1 (LogSegment.append,
 // LogSegment.shouldRoll, UnifiedLog.roll), with one batch per append:
 //

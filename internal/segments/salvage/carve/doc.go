@@ -1,6 +1,8 @@
 // Package carve finds the logs of partitions in other files: images of disks,
 // files that a file system check put into lost+found, files in any order.
 //
+// Begin with find.go.
+//
 // # Finding batches
 //
 // A batch may begin at any byte. It only counts if its checksum matches, so every batch found was

@@ -1,6 +1,8 @@
 // Package metadata restores the KRaft metadata of a cluster that has lost its controllers, from the log dirs of
 // its brokers.
 //
+// Begin with rebuild.go, where [Rebuild] lists the steps, and then read plan.go, which works out the new metadata.
+//
 // Every broker replicates the controllers' log, so one of them may still have a copy of __cluster_metadata-0.
 // The newest intact copy is used, and records are appended to it for whatever it lacks. Without a copy, a new
 // log is made from the content of the log dirs: topic ids, leader epochs and log end offsets.
