@@ -48,7 +48,7 @@ func fillsAdvice(literal *ast.CompositeLit) bool {
 	return strings.HasPrefix(name, "advice.") && len(literal.Elts) > 0
 }
 
-// A view prints the step that a package below it has chosen. docs/dev/architecture.md lists those places.
+// A view prints the step that a package below it has chosen. docs/dev/next-steps.md lists those places.
 func TestViewsMakeNoSteps(t *testing.T) {
 	found, files := findInLinked(t, madeSteps, func(pkg, _ string) bool { return !within(pkg, "internal/ui") })
 	for _, f := range found {
