@@ -35,7 +35,7 @@ type Step struct {
 	More []Step
 	// IsUsualCase is set on an alternative in More that applies to most operators, so that it is printed first.
 	IsUsualCase bool
-	// IsReminder is set on a step in More that only says to check again, as that of WithRecheck does. It is printed last.
+	// IsReminder is set on a step in More that only says to check again, such as the step that WithRecheck adds. It is printed last.
 	IsReminder bool
 	// Later are the steps for other problems, which remain to be done after this one. The output numbers them.
 	Later []Step

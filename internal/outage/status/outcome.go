@@ -63,7 +63,7 @@ func (s *Report) brokersRun() bool {
 	return s.configuredBrokerRuns || s.BrokerRunning && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
 }
 
-// nodesByState returns the known ids of the running nodes, and those of the stopped ones.
+// nodesByState returns the known node ids, separately for running and for stopped nodes.
 func (s *Report) nodesByState() (running, stopped []int32) {
 	for _, d := range s.Dirs {
 		nodes := &running

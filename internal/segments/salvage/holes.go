@@ -24,6 +24,8 @@ type hole struct {
 	inNextLog int64
 	// ended has the open transactions that are over in a producer snapshot after it, or is nil.
 	ended evidence.OpenTransactions
+	// number counts the earlier holes of the log. Only suspects have it.
+	number int
 }
 
 func (h hole) isTail() bool { return h.Last == math.MaxInt64 }

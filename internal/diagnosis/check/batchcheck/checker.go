@@ -16,11 +16,32 @@ type Checker struct {
 
 // Check checks a batch. It overwrites out, which saves copying a result for each batch.
 func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
-	if c.HeadersOnly && HasPlainHeader(b) {
+	if c.HeadersOnly {
+		c.checkHeader(b, out)
+	} else {
+		c.checkCompletely(b, out)
+	}
+}
+
+// checkHeader checks the header of a batch, and only decodes it if it is a control batch.
+func (c *Checker) checkHeader(b *recordbatch.Batch, out *Result) {
+	if HasPlainHeader(b) {
 		out.resetToOneRecord(-1)
 		out.Records = int64(b.Count)
 		return
 	}
+	var check Check
+	if !check.Begin(c.File, b, out) {
+		return
+	}
+	check.countAgainstOffsets()
+	if b.IsControl() {
+		c.checkRecords(b, &check, out)
+	}
+}
+
+// checkCompletely checks the header and every record of a batch.
+func (c *Checker) checkCompletely(b *recordbatch.Batch, out *Result) {
 	if r := c.singleRecord(b); r != nil {
 		out.resetToOneRecord(r.Offset)
 		if c.isInternal() {
@@ -29,15 +50,13 @@ func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
 		return
 	}
 	var check Check
-	if !check.Begin(c.File, b, out) {
-		return
+	if check.Begin(c.File, b, out) {
+		c.checkRecords(b, &check, out)
 	}
-	if c.HeadersOnly {
-		check.countAgainstOffsets()
-	}
-	if c.HeadersOnly && !b.IsControl() {
-		return
-	}
+}
+
+// checkRecords decodes the records of a batch whose check has begun, and ends that check.
+func (c *Checker) checkRecords(b *recordbatch.Batch, check *Check, out *Result) {
 	d := &c.Decoder
 	d.Reset(b)
 	for d.Next() {
@@ -64,7 +83,7 @@ func HasPlainHeader(b *recordbatch.Batch) bool {
 
 // singleRecord is a fast path for the common batch with one record and no fault. It returns nil for any other batch.
 func (c *Checker) singleRecord(b *recordbatch.Batch) *recordbatch.Record {
-	if c.HeadersOnly || b.LastOffsetDelta != 0 || b.Attributes.Unknown() != 0 || b.IsControl() {
+	if b.LastOffsetDelta != 0 || b.Attributes.Unknown() != 0 || b.IsControl() {
 		return nil
 	}
 	r := c.Decoder.Single(b)

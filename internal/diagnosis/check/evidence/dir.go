@@ -61,41 +61,59 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	if m := listing.Meta(); m.OK() {
 		d.MetaProperties = &m.Value
 	}
-	// Find the metadata, unless the broker doesn't use any. After a reverted migration to KRaft, the metadata
-	// log remains although the broker is back on ZooKeeper. Graylog writes a log dir without any cluster.
-	b := &d.Broker
-	configuredForZooKeeper := b.Config != nil && b.Config.UsesZooKeeper()
-	if b.Mode != Graylog && !configuredForZooKeeper {
-		d.Cluster = s.clustersFor(listing).Of(listing, d.MetaProperties)
-		// The metadata doesn't know a new disk yet, so try the broker's other log dirs, unless their ids contradict this
-		// one's. Without the configuration, a partition that was moved to the new disk must confirm the cluster.
-		for _, o := range b.Dirs {
-			if d.Cluster != nil || o == listing || !haveOneNodeID(listing, o) || conflict(listing, o) != "" {
-				continue
-			}
-			c := s.Clusters.Of(o, new(o.Meta().Value))
-			if c == nil {
-				continue
-			}
-			if b.HasAllDirsFromConfig || c.explainsPartitionsOf(listing) {
-				d.Cluster = c
-			}
-		}
-		// A freshly formatted disk may replace the broker's only one. Prefer metadata which shows that the
-		// cluster has run (PastMetadata), even if it comes from another node's log dir.
-		if b.HasAllDirsFromConfig && d.newlyFormatted() {
-			d.Cluster = cmp.Or(d.PastMetadata(), d.Cluster)
-		}
-		// A metadata log suggests KRaft. Unless the user named the log with --metadata, that is only a guess, because
-		// it may be left over from a reverted migration.
-		if d.Cluster != nil && b.Mode == ZooKeeper {
-			b.Mode, b.ModeGuessed = KRaft, !d.Cluster.Named
-		}
+	if d.Broker.mayUseMetadataLog() {
+		d.findCluster()
 	}
 	// Find out whether the node is a broker, a controller or both, and who the voters are.
 	d.findRole()
 	d.findUnseenDisks()
 	return d
+}
+
+// mayUseMetadataLog is false for Graylog, which writes a log dir without any cluster, and for a broker that is configured
+// for ZooKeeper. Such a broker still has a metadata log if its migration to KRaft was reverted.
+func (b *Broker) mayUseMetadataLog() bool {
+	isConfiguredForZooKeeper := b.Config != nil && b.Config.UsesZooKeeper()
+	return b.Mode != Graylog && !isConfiguredForZooKeeper
+}
+
+// findCluster chooses the metadata of the log dir, and corrects the broker's mode by it.
+func (d *Dir) findCluster() {
+	d.Cluster = d.clusterOfBroker()
+	// Only that metadata shows whether the disk is newly formatted. If so, the disk may replace the broker's only one, so
+	// prefer metadata which shows that the cluster has run, even if it comes from another node's log dir.
+	if d.Broker.HasAllDirsFromConfig && d.newlyFormatted() {
+		d.Cluster = cmp.Or(d.PastMetadata(), d.Cluster)
+	}
+	// A metadata log suggests KRaft. Unless the user named the log with --metadata, that is only a guess, because
+	// it may be left over from a reverted migration.
+	if d.Cluster != nil && d.Broker.Mode == ZooKeeper {
+		d.Broker.Mode = KRaft
+		d.Broker.ModeGuessed = !d.Cluster.Named
+	}
+}
+
+// clusterOfBroker returns the metadata that belongs to this log dir, or else to another one of its broker, because the
+// metadata doesn't know a new disk yet. It returns nil if there is none.
+func (d *Dir) clusterOfBroker() *Cluster {
+	if own := d.setup.clustersFor(d.Listing).Of(d.Listing, d.MetaProperties); own != nil {
+		return own
+	}
+	for _, other := range d.Broker.Dirs {
+		isSameNode := other != d.Listing && haveOneNodeID(d.Listing, other) && conflict(d.Listing, other) == ""
+		if !isSameNode {
+			continue
+		}
+		c := d.setup.Clusters.Of(other, new(other.Meta().Value))
+		if c == nil {
+			continue
+		}
+		// Without the configuration, a partition that was moved to the new disk must confirm the cluster.
+		if d.Broker.HasAllDirsFromConfig || c.explainsPartitionsOf(d.Listing) {
+			return c
+		}
+	}
+	return nil
 }
 
 // Unread joins the errors of meta.properties and the checkpoint files that exist, but couldn't be read. Missing

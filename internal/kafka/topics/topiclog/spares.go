@@ -15,7 +15,7 @@ import (
 
 // ReplayBest is Replay for a command that gives a verdict. If a log has faults, and another replica that is as far ahead has
 // less, all logs are replayed again, with that replica in its place. begin must return the visitor of an empty state, with
-// the Findings that it is given. to only gets those of the last replay.
+// the Findings that it is given. to only gets the findings of the last replay.
 func ReplayBest(ctx context.Context, logs []Log, last int64, begin func(Findings) Visitor, to Findings) ([]Replayed, error) {
 	if hasSpares := slices.ContainsFunc(logs, func(l Log) bool { return l.spares != nil }); !hasSpares || !to.AreAssessed() {
 		return Replay(ctx, logs, last, begin(to))

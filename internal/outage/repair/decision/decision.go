@@ -174,7 +174,7 @@ func (d *Decision) AddToSituation(clause string) {
 	}
 }
 
-// Purpose is that of the step that status suggests for the decision.
+// Purpose returns the purpose of the step that status suggests for the decision.
 func (d *Decision) Purpose() advice.Purpose {
 	return advice.Purpose{Action: d.Action, Decision: string(d.Kind), Fault: string(d.Code)}
 }

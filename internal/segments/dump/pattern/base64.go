@@ -15,7 +15,7 @@ type base64Match struct {
 }
 
 // base64MatchOf takes what is known about all matches of a pattern. For example, order-\d+ and timeout are no base64 text,
-// because of a character and of the length, and \b4711\b is that of the bytes e3 bd 75.
+// because of a character and of the length, while \b4711\b is the base64 text of the bytes e3 bd 75.
 func (a analysis) base64MatchOf(matches literals) base64Match {
 	if matches.exact == nil {
 		lacksBase64 := func(c choice) bool { return !slices.ContainsFunc(c, mayBePartOfBase64) }

@@ -77,7 +77,9 @@ func putHeadlineFirst(list []Fault) {
 func startupDeletesRecords(f *finding.Finding) bool {
 	isInMetadata := f.Readers().AtDamage == effect.MetadataAtRisk
 	precedesIntactBatches := f.Code.IsUnreadable() && f.Detail.ContinueOffset != nil && !f.Detail.BeforeLogStart
-	return !f.Internal.EscapesRecovery && (recoveryDeletes(f) > 0 || isInMetadata && precedesIntactBatches)
+	cutsMetadataLog := isInMetadata && precedesIntactBatches
+	isRecovered := !f.Internal.EscapesRecovery
+	return isRecovered && (recoveryDeletes(f) > 0 || cutsMetadataLog)
 }
 
 // PutFirst moves the first new fault that has a certain finding to the front of a list, and reports whether there is one.
