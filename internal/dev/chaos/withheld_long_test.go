@@ -22,7 +22,11 @@ func TestWithheldCopies(t *testing.T) {
 		{"commit", chaos.Shape{Quorum: true, Coordinated: true}, loseCommit},
 		{"commit-zookeeper-disks", chaos.Shape{ZooKeeper: true, TwoDisks: true, OneReplica: true, Coordinated: true}, loseCommit},
 	} {
-		for seed := range fixture.Seeds(t, 2) {
+		seeds := uint64(2)
+		if day.TwoDisks { // it has nine times as many subsets
+			seeds = 1
+		}
+		for seed := range fixture.Seeds(t, seeds) {
 			t.Run(fmt.Sprint(day.name, "/", seed), func(t *testing.T) { day.withholdCopies(t, seed) })
 		}
 	}

@@ -78,8 +78,7 @@ func (day badDay) withholdCopies(t *testing.T, seed uint64) {
 		for _, with := range []extras{{}, {leaders: true}, {backup: true}, {leaders: true, backup: true}} {
 			with.areOffline = seed%2 == 0
 			before := o.logContents()
-			args := o.argumentsFor(subset, with)
-			commands := o.followBlindly(args)
+			commands := o.followBlindly(o.argumentsFor(subset, with))
 			if commands == nil {
 				continue
 			}
@@ -96,7 +95,7 @@ func (day badDay) begin(t *testing.T, seed uint64) *operator {
 	o := newOperator(t, seed, day.Shape)
 	for _, p := range o.Partitions {
 		oldest := raw.Files(p.Replicas[0].Path, ".log")[0]
-		backup := filepath.Join(o.work, "backup", p.Name())
+		backup := o.backupOf(p)
 		o.check(os.MkdirAll(backup, 0o700))
 		if p.Topic != "__transaction_state" { // its only segment has the commit, which came after the backup
 			o.check(os.WriteFile(filepath.Join(backup, filepath.Base(oldest)), raw.Read(oldest), 0o600))
@@ -130,12 +129,26 @@ func (o *operator) argumentsFor(subset int, with extras) (args []string) {
 		args = append(args, "--leaders", path)
 	}
 	for _, p := range o.Partitions {
-		hasReplica := slices.ContainsFunc(p.Replicas, func(r *chaos.Replica) bool { return isGiven(filepath.Dir(r.Path)) })
-		if backup := filepath.Join(o.work, "backup", p.Name()); with.backup && hasReplica && raw.Files(backup, ".log") != nil {
-			args = append(args, "--from", backup)
+		if with.backup && raw.Files(o.backupOf(p), ".log") != nil {
+			args = append(args, "--from="+o.backupOf(p))
 		}
 	}
 	return args
+}
+
+func (o *operator) backupOf(p *chaos.Partition) string {
+	return filepath.Join(o.work, "backup", p.Name())
+}
+
+// withoutUselessBackups leaves out those that status would refuse, because the given log dirs don't have the partition, or because
+// a repair has moved it away.
+func (o *operator) withoutUselessBackups(args []string) []string {
+	isGiven := func(r *chaos.Replica) bool { return slices.Contains(args, filepath.Dir(r.Path)) && raw.Exists(r.Path) }
+	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
+		return slices.ContainsFunc(o.Partitions, func(p *chaos.Partition) bool {
+			return arg == "--from="+o.backupOf(p) && !slices.ContainsFunc(p.Replicas, isGiven)
+		})
+	})
 }
 
 // screen has the commands that status shows.
@@ -173,7 +186,7 @@ const mostCommands = 6
 // followBlindly returns the commands that it has run.
 func (o *operator) followBlindly(args []string) (commands []string) {
 	for range mostCommands {
-		command := o.screenFor(args).Command
+		command := o.screenFor(o.withoutUselessBackups(args)).Command
 		if !changesFiles(command) {
 			return commands
 		}

@@ -49,8 +49,7 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 	// For example, an interrupted move between two disks leaves a copy on each.
 	mayBeOnOtherDisk := func(r *Replica) bool {
 		files := r.LogDir.Evidence
-		hasOneDisk := files.Broker.Mode == evidence.KRaft // a KRaft broker with several disks registers them
-		return files.DisksToAskFor() > 0 || r.MayBeOnUnknownDisk() && !hasOneDisk
+		return files.DisksToAskFor() > 0 || r.MayBeOnUnknownDisk() && !hasAllDisks(files)
 	}
 	return UnreadCopies{
 		Log:            p.Name.String(),
@@ -59,6 +58,11 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 		// A partition that has left no trace looks the same whether its disk was replaced, or just isn't mounted.
 		LogDirs: slices.ContainsFunc(p.Local(), mayBeOnOtherDisk) || p.Vanished(),
 	}
+}
+
+// hasAllDisks reports whether all log dirs of a broker are known to be given. A KRaft broker with several disks registers them.
+func hasAllDisks(files *evidence.Dir) bool {
+	return files.DisksToAskFor() == 0 && (files.Broker.Mode == evidence.KRaft || !files.MayHaveUnknownDisks())
 }
 
 // MayBeOnUnknownDisk reports whether a missing directory may have been moved to a disk that no file mentions.
@@ -115,7 +119,7 @@ func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 	unread := UnreadCopies{Log: log, UnknownBrokers: !isKnown}
 	dirs := slices.DeleteFunc(c.Store.Dirs(), func(o *logdir.Dir) bool { return o.ClusterID() != d.ClusterID() })
 	isGiven := func(node int32) bool {
-		return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && c.Store.DirEvidence(o).DisksToAskFor() == 0 })
+		return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && hasAllDisks(c.Store.DirEvidence(o)) })
 	}
 	for number, nodes := range assigned {
 		name := logdir.PartitionDir{Topic: topics.TransactionState.String(), Partition: number}
@@ -123,10 +127,10 @@ func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 			continue
 		}
 		isRead := func(node int32) bool {
-			return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && o.Has(name.Topic, name.Partition) })
+			return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && hasOrHasLost(o, name) })
 		}
 		// A given broker without the directory has nothing to add, for example because a repair lets it fetch the log again. But if
-		// that holds for all of them, the log is somewhere else.
+		// no broker has a trace of it, the log is somewhere else.
 		holders := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return isRead(node) || isGiven(node) })
 		if len(holders) == 0 && !slices.ContainsFunc(nodes, isRead) {
 			holders = nodes
@@ -136,6 +140,12 @@ func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 	slices.Sort(unread.Brokers)
 	unread.Brokers = slices.Compact(unread.Brokers)
 	return unread
+}
+
+// hasOrHasLost reports whether a log dir has a partition, or its checkpoint shows that it had.
+func hasOrHasLost(d *logdir.Dir, name logdir.PartitionDir) bool {
+	_, isListed := d.Checkpoint(logdir.KindHighWatermarks).Value.Lookup(name.Topic, name.Partition)
+	return isListed || d.Has(name.Topic, name.Partition)
 }
 
 // assignment returns the brokers of each partition of __transaction_state in the cluster of a log dir, if any file lists them.
