@@ -48,6 +48,8 @@ type digestResult struct {
 	byKeys bool
 	// located are the differences whose offsets are known without reading the logs again.
 	located []difference
+	// hasUnlocated means that there are other differences too.
+	hasUnlocated bool
 }
 
 // difference is one place where copies differ.
@@ -241,6 +243,8 @@ func combineDifferences(list []difference) digestResult {
 		result.odd = append(result.odd, d.odd...)
 		if d.exact {
 			result.located = append(result.located, d)
+		} else {
+			result.hasUnlocated = true
 		}
 	}
 	// The verdict is only Lacks if the odd copies have fewer batches at every difference, and at least one

@@ -36,6 +36,8 @@ type Partition struct {
 	// IsOneFault means that the copies differ at all of those offsets. Otherwise they may agree in between, as they do
 	// between two damaged batches.
 	IsOneFault bool `json:"-"`
+	// MayLackMore means that the Missing offsets of the Sides leave out some differences.
+	MayLackMore bool `json:"-"`
 	// FirstDifference is the first offset with a different record; null if the
 	// files aren't available.
 	FirstDifference Offset `json:"firstDifference"`
@@ -236,6 +238,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	p.FirstOffset = Offset(result.first)
 	p.LastOffset = Offset(result.last)
 	p.IsOneFault = result.isOneFault
+	p.MayLackMore = result.hasUnlocated
 	p.Odd = g.paths(result.odd)
 	present, _ := presence(copies)
 	for side, i := range present {

@@ -139,6 +139,8 @@ func replicaExtent(p *compare.Partition, s *compare.Copy) string {
 	switch {
 	case p.Verdict == compare.Lacks && p.IsOneFault && spansGap && slices.Contains(p.Odd, s.Path):
 		extent += ", without those records"
+	case len(s.Missing) > 0 && p.MayLackMore:
+		extent += ", without " + s.Missing.String() + ", and possibly others"
 	case len(s.Missing) > 0:
 		extent += ", without " + s.Missing.String()
 	}
