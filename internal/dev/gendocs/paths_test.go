@@ -23,7 +23,8 @@ func missingPaths(t *testing.T, tree fs.FS) (missing []string, checked int) {
 	t.Helper()
 	var pages, pathEnds []string
 	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && slices.Contains([]string{".git", "dist"}, name) {
+		// The pages in testdata name fixtures, such as internal/killed.
+		if err == nil && d.IsDir() && slices.Contains([]string{".git", "dist", "testdata"}, d.Name()) {
 			return fs.SkipDir
 		}
 		if path.Ext(name) == ".md" {
