@@ -139,6 +139,9 @@ func (fsys *FS) isPackedFile(path string) bool {
 	return mounted && !partOfListing
 }
 
+// IsPacked reports whether the file is a compressed one that is read by itself, and not as a member of a listing.
+func (e *Entry) IsPacked() bool { return e.FS().isPackedFile(e.Path) }
+
 // compressedForm returns the mounted file that would be at path if it were decompressed.
 func (fsys *FS) compressedForm(path string) (string, bool) {
 	if fsys == nil {

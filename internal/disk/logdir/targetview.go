@@ -207,7 +207,7 @@ func (v *View) Named(e *Entry) (*Entry, error) {
 // standsAlone reports whether a named file has nothing to do with the segments in its directory, so that a running broker
 // doesn't change its neighbours. That is true for a renamed or compressed file, and for a log dir's own files.
 func (e *Entry) standsAlone() bool {
-	return e.ParsedName.Renamed || onlyInLogDir(*e) || e.FS().isPackedFile(e.Path)
+	return e.ParsedName.Renamed || onlyInLogDir(*e) || e.IsPacked()
 }
 
 // openViewOfSegments returns a view with the reach OwnSegments. It begins with the newest listing that the run has, and

@@ -82,7 +82,7 @@ func (r *recorder) Findings(list ...finding.Finding) {
 func dumpOf(t testing.TB, o *Options, reading ratelimit.Reading, paths ...string) *recorder {
 	t.Helper()
 	var out bytes.Buffer
-	r, s := &recorder{Writer: &out, Stringer: &out, json: o.Format == JSON}, storetest.With(t, store.Options{Reading: reading}, paths...)
+	r, s := &recorder{Writer: &out, Stringer: &out, json: o.Format == JSON}, storetest.With(t, store.Options{Reading: reading, Archives: true}, paths...)
 	r.absent = func() assess.Absence { return assess.In(s).Absent(o.Needs()) }
 	rows, err := Run(t.Context(), s, r, o)
 	if err != nil {

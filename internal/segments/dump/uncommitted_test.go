@@ -1,7 +1,10 @@
 package dump
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -36,6 +39,17 @@ func exported(t *testing.T, settings string, paths ...string) (payloads []string
 	return payloads, TransactionsIn(r.summaries)
 }
 
+// drawnPartition writes a partition outside a log dir. The value of each record is its offset.
+func drawnPartition(t *testing.T, drawing string) (dir string) {
+	t.Helper()
+	segments := notation.Parse(drawing).Encode(func(b notation.Batch) batchtest.Batch {
+		return b.Build(1000, batchtest.KV("k", fmt.Sprint(b.Offset)))
+	})
+	dir, err := (&batchtest.Partition{Topic: "t", Segments: segments}).Write(t.TempDir())
+	must(t, err)
+	return dir
+}
+
 func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 	const epochs = "leader-epoch-checkpoint"
 	remove := func(names ...string) func(string) {
@@ -53,7 +67,15 @@ func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 		must(t, os.WriteFile(fileIn(dir, "0.log"), log, 0o600))
 	}
 	purge := func(dir string) { must(t, os.WriteFile(fileIn(dir, logStarts), []byte("0\n1\nt 0 4\n"), 0o600)) }
+	preallocate := func(dir string) { must(t, os.Truncate(fileIn(dir, "0.index"), 800)) }
+	addCheckpoint := func(dir string) {
+		must(t, os.WriteFile(filepath.Join(dir, "..", "recovery-point-offset-checkpoint"), []byte("0\n1\nt 0 0\n"), 0o600))
+	}
 	lastSnapshot := batchtest.FileName(4, ".snapshot")
+	second := []string{batchtest.FileName(3, ".snapshot")} // the files that came with the segment at offset 2
+	for _, extension := range []string{".log", ".index", ".timeindex", ".snapshot"} {
+		second = append(second, batchtest.FileName(2, extension))
+	}
 	for _, c := range []struct {
 		name, drawing  string
 		change         func(dir string)
@@ -70,17 +92,18 @@ func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 		{"everything", "A-bC", nil, ".", "uncommitted", "0 2 3", Transactions{}},
 		{"as a consumer", "aBc", nil, ".", "committed", "0", Transactions{}},
 		{"copied logs", "A-bC", remove(epochs), ".", "", "2 3?", Transactions{Aborted: 1, Unknown: 1}},
+		{"a copy of the first segment", "aB|+", remove(second...), ".", "", "0 1?", Transactions{Unknown: 1}},
+		{"the same with the next index", "aB|+", remove(second[:2]...), ".", "", "0 1?", Transactions{Unknown: 1}},
+		{"a copy without a sign of its end", "abcD", remove(lastSnapshot), ".", "", "0 1 2 3?", Transactions{Unknown: 1}},
+		{"a copy from a running broker", "abcD", func(dir string) { preallocate(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2", Transactions{Open: 1}},
+		{"in its log dir", "abcD", func(dir string) { addCheckpoint(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2", Transactions{Open: 1}},
 		{"a renamed log", "A-B+C|+", rename, "copy.log", "", "2 4?", Transactions{Aborted: 1, Unknown: 1}},
 		{"the last segment is gone", "aB|c+", remove(batchtest.FileName(2, ".log")), ".", "", "0 1?", Transactions{Unknown: 1}},
 		{"the last marker is damaged", "abC+", func(dir string) { damageEnd(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2?", Transactions{Unknown: 1}},
 		{"a damaged batch", "abcD", damageEnd, ".", "to=2", "0 1 2", Transactions{}},
 		{"deleted records", "A-B+", purge, ".", "", "2", Transactions{Aborted: 1}},
 	} {
-		segments := notation.Parse(c.drawing).Encode(func(b notation.Batch) batchtest.Batch {
-			return b.Build(1000, batchtest.KV("k", fmt.Sprint(b.Offset)))
-		})
-		dir, err := (&batchtest.Partition{Topic: "t", Segments: segments}).Write(t.TempDir())
-		must(t, err)
+		dir := drawnPartition(t, c.drawing)
 		if c.change != nil {
 			c.change(dir)
 		}
@@ -88,6 +111,45 @@ func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 			t.Errorf("%s: got %v with %+v, want %s with %+v", c.name, got, counts, c.want, c.counts)
 		}
 	}
+}
+
+func TestNamedCompressedLogsShareTheirMarkers(t *testing.T) {
+	for names, want := range map[string]string{
+		"0.log.gz 1.log.gz 3.log.gz":       "2 4?",
+		"3.log.gz 1.log.gz 0.log.gz":       "4? 2",
+		"0.log.gz 1.log.gz 3.log":          "2",
+		"0.log.gz 0.log.gz 1.log.gz":       "2?",
+		"0.log.gz":                         "0?",
+		"0.log.gz 3.log.gz":                "0? 4?", // the commit at offset 3 belongs to a later transaction
+		"0.log.gz 1.log.gz 1.log 3.log.gz": "0? 2? 2 4?",
+	} {
+		dir := drawnPartition(t, "A|-B|+C")
+		var paths []string
+		for name := range strings.FieldsSeq(names) {
+			plain, isCompressed := strings.CutSuffix(name, ".gz")
+			path := fileIn(dir, plain)
+			if isCompressed {
+				path = compress(t, path)
+			}
+			paths = append(paths, path)
+		}
+		if got, _ := exported(t, "", paths...); strings.Join(got, " ") != want {
+			t.Errorf("%s: got %v, want %s", names, got, want)
+		}
+	}
+}
+
+// compress writes a compressed copy next to a file, and returns its path.
+func compress(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	must(t, err)
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	_, err = w.Write(data)
+	must(t, errors.Join(err, w.Close()))
+	must(t, os.WriteFile(path+".gz", compressed.Bytes(), 0o600))
+	return path + ".gz"
 }
 
 func TestAnExportOfDamageHasAbortedRecords(t *testing.T) {

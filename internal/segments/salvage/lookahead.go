@@ -22,7 +22,7 @@ type Lookahead struct {
 	store *store.Store
 	view  *logdir.View
 
-	served *markerSource // the logs that a broker serves; nil before the first question
+	served *markerSource // the result of servedLogs; nil before the first question
 	path   string        // the file of the last question
 	source *markerSource // the logs that have the markers of that file
 	log    *intact.Log   // that file among those logs
@@ -34,8 +34,6 @@ type Lookahead struct {
 type markerSource struct {
 	job    *Job
 	byPath map[string]*intact.Log
-	// mayBeExcerpt means that somebody may have copied only a part of the partition, which ends before a marker.
-	mayBeExcerpt bool
 }
 
 // NewLookahead returns a Lookahead for the files of a view. It reads nothing before the first question. The caller closes it.
@@ -45,7 +43,8 @@ func NewLookahead(ctx context.Context, s *store.Store, v *logdir.View) *Lookahea
 
 // Covers reports whether l also answers for the files of a view. Without a running broker, all views of a listing are alike.
 func (l *Lookahead) Covers(v *logdir.View) bool {
-	return v == l.view || !v.LockHeld && v.Partition == l.view.Partition
+	sharesNamedLogs := v.Path == l.view.Path && isCompressedSegment(v) && isCompressedSegment(l.view)
+	return v == l.view || !v.LockHeld && v.Partition == l.view.Partition || sharesNamedLogs
 }
 
 // Close ends the reading, and returns the first error that has left a status unknown.
@@ -71,7 +70,7 @@ func (l *Lookahead) Status(file *logdir.Entry, b *recordbatch.Batch) isolation.S
 	}
 	status := l.replay.readUntilDecided(b)
 	isValid := hasPosition(l.replay.valid[l.log], b.Position)
-	if !isValid || status == isolation.StatusOpen && (l.source.mayBeExcerpt || !l.replay.hasSeenIntactEnd) {
+	if !isValid || status == isolation.StatusOpen && !l.replay.hasSeenPartitionEnd {
 		return isolation.StatusUnknown
 	}
 	return status
@@ -81,18 +80,31 @@ func (l *Lookahead) Status(file *logdir.Entry, b *recordbatch.Batch) isolation.S
 // .log.deleted file, only its own markers count.
 func (l *Lookahead) chooseSource(file *logdir.Entry) {
 	if l.served == nil {
-		l.served = l.newSource(servedJob(l.view))
-		l.served.mayBeExcerpt = l.view.LeaderEpochs == nil // a broker creates that file before the first record
+		l.served = l.newSource(l.servedLogs())
 	}
 	source, path := l.served, filepath.Clean(file.Path)
 	if source.byPath[path] == nil {
-		source = l.newSource(&Job{Replicas: []Replica{{Path: file.Path, carved: intact.Logs([]logdir.Entry{*file}, nil)}}})
-		source.mayBeExcerpt = true
+		source = l.newSource(jobOfLogs(file.Path, []logdir.Entry{*file}))
 	}
 	if source != l.source {
 		l.stopReplay()
 	}
 	l.path, l.source, l.log = file.Path, source, source.byPath[path]
+}
+
+// servedLogs returns a job for the logs that a broker serves. For a compressed log, those that the user has named take their place.
+func (l *Lookahead) servedLogs() *Job {
+	if isCompressedSegment(l.view) {
+		if logs := namedLogsIn(l.view.Path, l.store.Targets()); len(logs) > 1 {
+			return jobOfLogs(l.view.Path, logs)
+		}
+	}
+	return servedJob(l.view)
+}
+
+// jobOfLogs returns a job for some logs, without the other files of their partition.
+func jobOfLogs(path string, logs []logdir.Entry) *Job {
+	return &Job{Replicas: []Replica{{Path: path, carved: intact.Logs(logs, nil)}}}
 }
 
 func (l *Lookahead) newSource(job *Job) *markerSource {
@@ -126,9 +138,9 @@ type pausedReplay struct {
 	resume func() (struct{}, bool)
 	stop   func()
 
-	// hasSeenIntactEnd means that it has read the log to its end, and that nothing suggests lost batches there.
-	hasSeenIntactEnd bool
-	err              error
+	// hasSeenPartitionEnd means that it has read to the end of the partition, and that nothing suggests lost batches there.
+	hasSeenPartitionEnd bool
+	err                 error
 }
 
 func (s *markerSource) replayFrom(ctx context.Context, from, firstAsked int64) *pausedReplay {
@@ -157,7 +169,8 @@ func (r *pausedReplay) run(ctx context.Context, job *Job, pause func(struct{}) b
 	})
 	if err == nil && p.sawLogEnd && r.consumer.Undecided() > 0 {
 		tail := p.tail()
-		r.hasSeenIntactEnd = !tail.damaged && job.lacking(replica, tail.Span, tail.ended) == nil
+		r.hasSeenPartitionEnd = !tail.damaged && reachesPartitionEnd(replica.partition, tail.First) &&
+			job.lacking(replica, tail.Span, tail.ended) == nil
 	}
 	return err
 }
