@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -215,4 +216,29 @@ func cpuTime() int64 {
 	var usage syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
 	return usage.Utime.Nano() + usage.Stime.Nano()
+}
+
+func BenchmarkExportOfSmallTransactions(b *testing.B) {
+	segment := batchtest.NewSegment(0)
+	for i := range int64(100_000) {
+		batch := batchtest.NewBatch(2*i, 1000, batchtest.KV("key", strings.Repeat("v", 100)))
+		segment.Add(batch.WithProducer(1, 0, int32(i)).WithAttributes(batchtest.AttrTransactional))
+		segment.Add(batchtest.Marker(2*i+1, 1000, 1, 0, i%10 != 0, 0))
+	}
+	dir, err := (&batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{segment}}).Write(b.TempDir())
+	if err != nil {
+		b.Fatal(err)
+	}
+	for _, uncommitted := range []bool{false, true} {
+		b.Run(fmt.Sprint("uncommitted=", uncommitted), func(b *testing.B) {
+			o := DefaultOptions()
+			o.Format, o.Uncommitted = Envelope, uncommitted
+			b.ReportAllocs()
+			for b.Loop() {
+				if _, err := Run(b.Context(), storetest.Open(b, dir), &recorder{Writer: io.Discard}, &o); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
 }
