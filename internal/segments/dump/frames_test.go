@@ -1,6 +1,9 @@
 package dump
 
 import (
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,6 +41,45 @@ func TestASearchOrAnExportWithoutSchemasIsIncomplete(t *testing.T) {
 		got := dumpLog(t, logOf(tombstone, batchtest.NewBatch(1, 0, c.record)), c.settings).summaries[0].Decoding
 		if got.LacksSchemas != c.want || got.IsIncomplete != c.want {
 			t.Errorf("%q with %q: %+v", c.settings, c.record.Value, got)
+		}
+	}
+}
+
+func TestFramedRecordsAreNoticedAnywhereInALog(t *testing.T) {
+	const plain, framed, otherFrame = `{"a":1}`, "\x00\x00\x00\x00\x07\x06abc", "\x00\x00\x00\x00\x08\x06abc"
+	large := framed + strings.Repeat("v", unitSize)
+	random := rand.New(rand.NewPCG(1, 2))
+	var counters, noise []string
+	for i := range uint32(2000) {
+		counters = append(counters, string(binary.BigEndian.AppendUint32(nil, i))+"\x00event")
+		noise = append(noise, string(binary.BigEndian.AppendUint64([]byte{byte(i % 2), 0}, random.Uint64())))
+	}
+	for name, c := range map[string]struct {
+		values []string
+		want   bool
+	}{
+		"after a test message":  {[]string{plain, framed, framed, framed}, true},
+		"in the middle":         {slices.Concat(slices.Repeat([]string{plain}, 500), []string{framed, framed, framed, plain}), true},
+		"across units of work":  {[]string{plain, large, large, large}, true},
+		"scattered look-alikes": {[]string{plain, framed, framed, plain, framed, otherFrame, framed}, false},
+		"binary counters":       {counters, false},
+		"binary noise":          {append([]string{plain}, noise...), false},
+	} {
+		for _, perBatch := range []int{1, len(c.values)} {
+			var batches []batchtest.Entry
+			for values := range slices.Chunk(c.values, perBatch) {
+				var records []batchtest.Record
+				for _, value := range values {
+					records = append(records, batchtest.KV("k", value))
+				}
+				batches = append(batches, batchtest.NewBatch(int64(len(batches)*perBatch), 0, records...))
+			}
+			for _, settings := range []string{"grep=absent", "kcat", "%s"} {
+				got := dumpLog(t, logOf(batches...), "use-schemas "+settings).summaries[0].Decoding
+				if got.LacksSchemas != c.want || got.IsIncomplete != c.want {
+					t.Errorf("%s, %d in a batch, %s: %+v", name, perBatch, settings, got)
+				}
+			}
 		}
 	}
 }

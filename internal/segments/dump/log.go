@@ -45,9 +45,11 @@ type logDump struct {
 	// checkedTopic is the internal topic whose keys and values are checked although they aren't printed decoded, or None.
 	checkedTopic topics.Topic
 
-	leftOfLimit int64       // how many more batches (records with --deep-iteration) --limit allows
-	damage      *logDamage  // finds the faults of the batches
-	hasSample   atomic.Bool // the output so far has shown whether the records look framed
+	leftOfLimit int64      // how many more batches (records with --deep-iteration) --limit allows
+	damage      *logDamage // finds the faults of the batches
+
+	lastFrames       frameRun    // at the end of the output so far
+	hasEnoughSamples atomic.Bool // that output has shown whether the records look framed
 }
 
 // A log is dumped in a pipeline. One goroutine scans it in chunks of batches, and splits each chunk into
@@ -70,7 +72,7 @@ type rendered struct {
 	decoding  Decoding // as in a Summary
 	deleted   Deleted  // as in a Summary
 
-	sample       frameSample
+	frames       []frameRun   // of the sampled records
 	transactions Transactions // as in a Summary
 	hidesControl bool         // as in a Summary
 }
@@ -107,7 +109,7 @@ func (r *rendered) release() {
 	if cap(r.cells) > 4*pieceSize {
 		r.cells, r.rows = nil, nil
 	}
-	*r = rendered{text: r.text[:0], rows: r.rows[:0], cells: r.cells[:0], findings: r.findings[:0]}
+	*r = rendered{text: r.text[:0], rows: r.rows[:0], cells: r.cells[:0], findings: r.findings[:0], frames: r.frames[:0]}
 	renderedPool.Put(r)
 }
 
@@ -258,7 +260,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 		if err != nil {
 			return err
 		}
-		d.takeSample(result)
+		d.takeSamples(result)
 		d.sink.count(result)
 		if err := d.write(result, end, size); err != nil {
 			return err

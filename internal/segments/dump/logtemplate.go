@@ -74,7 +74,7 @@ func (t *boundTemplate) separator() (text string, onlyValues bool) {
 // appendedValues is a short cut for exporting all values, which should cost little more than
 // copying the log. It returns false if the records of b must be rendered one by one.
 func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
-	if w.Format != Formatted || b.Size > pieceSize || w.batchIsUnchecked || w.OnlyDamaged || w.needsSample {
+	if w.Format != Formatted || b.Size > pieceSize || w.batchIsUnchecked || w.OnlyDamaged {
 		return false
 	}
 	// After compaction, only the records themselves show whether any of them is before the log start offset.

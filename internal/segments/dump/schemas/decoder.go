@@ -26,14 +26,34 @@ const (
 	valueFrameHeader = "__value_schema_id"
 )
 
-// SidesLookFramed is LooksFramed for the key and the value of a record, whose frames may also be in its headers.
-func SidesLookFramed(r *recordbatch.Record) (key, value bool) {
-	key, value = LooksFramed(r.Key), LooksFramed(r.Value)
+// FrameID tells the frames of records apart. A positive one is the id of a schema.
+type FrameID int32
+
+// The other values of FrameID.
+const (
+	NoFrame       FrameID = 0
+	FrameInHeader FrameID = -1
+)
+
+// GuessFrames returns the frames of a record's key and value, if they look framed or a header has their frame.
+func GuessFrames(r *recordbatch.Record) (key, value FrameID) {
+	key, value = guessFrame(r.Key), guessFrame(r.Value)
 	for h := range r.Headers() {
-		key = key || string(h.Key) == keyFrameHeader
-		value = value || string(h.Key) == valueFrameHeader
+		switch string(h.Key) {
+		case keyFrameHeader:
+			key = FrameInHeader
+		case valueFrameHeader:
+			value = FrameInHeader
+		}
 	}
 	return key, value
+}
+
+func guessFrame(data []byte) FrameID {
+	if !LooksFramed(data) {
+		return NoFrame
+	}
+	return FrameID(frameIn(data).schemaID)
 }
 
 // Decoder decodes the records of one topic. It is for one goroutine.
