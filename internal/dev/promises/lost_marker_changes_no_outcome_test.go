@@ -234,9 +234,6 @@ func TestNoLogOfAnUndamagedHistoryRaisesAnAlarm(t *testing.T) {
 					}
 					exit, said, consumed := salvageAndConsume(t, paths...)
 					committed := h.committed(func(n int) bool { return slices.Contains(named, n) })
-					if mayStayOpen := len(named) == 1; mayStayOpen {
-						committed = committed[:min(len(committed), len(consumed))]
-					}
 					if exit != 0 || !slices.Equal(consumed, committed) {
 						t.Errorf("salvage of the logs %v exits with %d:\n%s\nconsumers get %v, want %v", named, exit, said, consumed, committed)
 					}

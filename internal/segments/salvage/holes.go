@@ -60,16 +60,6 @@ func (p *pass) tail() hole {
 	return h
 }
 
-// roomForMarkers returns the part of a hole that may need new markers. If an unchosen log follows the last batch, the tail ends
-// there, and is only a loss with evidence.
-func (p *pass) roomForMarkers(h hole) hole {
-	if own := p.job.beforeUnchosen(h.Span); h.isTail() && own != h.Span {
-		h.Span = own
-		h.lost = own.First <= own.Last && (h.damaged || p.job.lacking(&p.job.Replicas[0], own, h.ended).Proved() != nil)
-	}
-	return h
-}
-
 // endedIn returns the open transactions that are over where a replica's log begins, in a range or directly after it.
 func (p *pass) endedIn(span offsets.Span) (ended evidence.OpenTransactions) {
 	for i := range p.job.Replicas {

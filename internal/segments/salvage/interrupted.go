@@ -147,11 +147,9 @@ func (n *interruptions) add(entry *intact.Entry) {
 }
 
 // end returns the interrupted transactions. The offsets after the last batch count as one more hole, because the marker of an
-// open transaction may be lost there. That tail is empty if an unchosen log begins in its place.
+// open transaction may be lost there.
 func (n *interruptions) end(tail hole) []*interrupted {
-	if tail.First <= tail.Last {
-		n.hole(tail)
-	}
+	n.hole(tail)
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
 		n.open[producer].endStretch(n.holes, math.MaxInt64)
 		for i := range n.open[producer].stretches {

@@ -194,6 +194,9 @@ func (p *pass) walkHoles(holes []hole, onHole func(hole), visit func(*intact.Ent
 			return err
 		}
 		for _, m := range p.job.endings.within(h.Span) {
+			if p.isNeedless(&m) {
+				continue
+			}
 			if _, err := p.walkBatch(p.entryOf(&m), visit); err != nil {
 				return err
 			}
@@ -267,9 +270,9 @@ func (p *pass) findEndings(holes []hole) error {
 	if len(holes) == 0 || p.job.endings != nil || !p.inTransaction() {
 		return nil
 	}
-	// A hole may have had a marker if a .txnindex lists an abort in it, or if it may be a loss. The tail only counts as
-	// a loss here if a later producer snapshot shows that the log once continued.
-	mayHideMarker := func(h hole) bool { return p.loadWitnesses().mayHideMarker(p.roomForMarkers(h)) }
+	// A hole may have had a marker if a .txnindex lists an abort in it, if it may be a loss, or if it has an unchosen log. The
+	// tail only counts as a loss here if a later producer snapshot shows that the log once continued.
+	mayHideMarker := func(h hole) bool { return p.loadWitnesses().mayHideMarker(h) || len(p.job.unchosenIn(h.Span)) > 0 }
 	if !slices.ContainsFunc(holes, mayHideMarker) {
 		return nil
 	}
@@ -290,9 +293,11 @@ func (p *pass) findEndings(holes []hole) error {
 }
 
 // findInterruptions reads the whole log again, and collects the transactions that are open at each hole before the tail.
+// It only reads the logs after the chosen ones while a transaction is open.
 func (p *pass) findInterruptions() (tracker *interruptions, tail hole, err error) {
+	afterChosen := p.job.endOfChosen()
 	tracker = newInterruptions(p.job.earlier.forCut(p.options.requested()))
-	err = p.job.withLogsBetween(p.ctx, func(job *Job, isUnchosen map[string]bool) error {
+	err = p.job.withLaterLogs(p.ctx, func(job *Job, isUnchosen map[string]bool) error {
 		ahead := newPass(p.ctx, job, p.options, nil)
 		ahead.onHole = tracker.hole
 		defer ahead.close()
@@ -302,7 +307,10 @@ func (p *pass) findInterruptions() (tracker *interruptions, tail hole, err error
 			case err != nil:
 				return err
 			case entry == nil:
-				tail = ahead.roomForMarkers(ahead.tail())
+				tail = ahead.tail()
+				return nil
+			case entry.First >= afterChosen && len(tracker.open) == 0:
+				entry.Release()
 				return nil
 			case isUnchosen[entry.Log.Path]:
 				err = tracker.addUnchosen(entry)

@@ -100,6 +100,7 @@ func (r *run) copy() error {
 	if err := r.walk(r.reportHole, r.copyBatch); err != nil {
 		return err
 	}
+	r.countUnchosenAtEnd()
 	for _, c := range r.lastPlaceholders {
 		const firstReplica = 0
 		r.report.Left(firstReplica, c.Left(LastPlaceholder, "brokers never finish reading this topic if its log ends with an empty batch"))

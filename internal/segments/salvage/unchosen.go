@@ -3,6 +3,7 @@ package salvage
 import (
 	"bytes"
 	"context"
+	"math"
 	"slices"
 	"sort"
 
@@ -17,8 +18,8 @@ import (
 //	0.log (chosen)   100.log   200.log (chosen)   300.log
 //	... a            a COMMIT  a ABORT ... a      COMMIT
 //
-// The result gets a copy of the marker in 100.log, because the first transaction would otherwise be aborted with the second.
-// The last transaction stays open, as it does if the other logs weren't copied.
+// The result gets copies of both commit markers, at their own offsets. Otherwise the first transaction would be aborted with the
+// second, and the last one would stay open.
 
 // unchosenLog is a log of the partition that the job doesn't read.
 type unchosenLog struct {
@@ -77,18 +78,30 @@ func (j *Job) separateUnchosen(h hole) (parts []hole) {
 	return parts
 }
 
-// withLogsBetween calls read with a job that also has the unchosen logs between the chosen ones, and with the paths of those logs.
-func (j *Job) withLogsBetween(ctx context.Context, read func(wider *Job, added map[string]bool) error) error {
-	first := &j.Replicas[0]
-	var between []unchosenLog
-	if bases := first.bases(); len(bases) > 0 {
-		between = j.unchosenIn(offsets.Span{First: bases[0], Last: bases[len(bases)-1]})
+// endOfChosen returns the offset from which all logs of the partition are unchosen, or math.MaxInt64.
+func (j *Job) endOfChosen() int64 {
+	end := int64(math.MaxInt64)
+	for _, log := range slices.Backward(j.unchosen) {
+		if isAdjacent := log.Last == math.MaxInt64 || log.Last == end-1; !isAdjacent {
+			break
+		}
+		end = log.First
 	}
-	if len(between) == 0 {
+	return end
+}
+
+// withLaterLogs calls read with a job that also has the unchosen logs after the first chosen one, and with the paths of those logs.
+func (j *Job) withLaterLogs(ctx context.Context, read func(wider *Job, added map[string]bool) error) error {
+	first := &j.Replicas[0]
+	var later []unchosenLog
+	if bases := first.bases(); len(bases) > 0 {
+		later = j.unchosenIn(offsets.Span{First: bases[0], Last: offsets.All.Last})
+	}
+	if len(later) == 0 {
 		return read(j, nil)
 	}
 	files, added := slices.Concat(first.files, logdir.Logs(first.segments())), map[string]bool{}
-	for _, log := range between {
+	for _, log := range later {
 		files = append(files, log.file)
 		added[log.file.Path] = true
 	}
@@ -114,4 +127,18 @@ func (n *interruptions) addUnchosen(entry *intact.Entry) error {
 	marker.Outcome, marker.Batch = t.outcome, bytes.Clone(entry.Batch.Data)
 	n.copiedMarkers = append(n.copiedMarkers, marker)
 	return nil
+}
+
+// isNeedless reports whether m is the copy of a marker that would end nothing, because a new marker has ended the transaction before.
+func (p *pass) isNeedless(m *Marker) bool {
+	producer, _ := p.producers.Producer(m.ProducerID)
+	return m.CopiedFrom != "" && !producer.InTransaction()
+}
+
+// countUnchosenAtEnd counts the offsets of unchosen logs up to the last marker that was copied after the chosen batches.
+func (r *run) countUnchosenAtEnd() {
+	last := r.writer.end - 1
+	for _, log := range r.job.unchosenIn(offsets.Span{First: r.end, Last: last}) {
+		r.report.unchosen(offsets.Span{First: log.First, Last: min(log.Last, last)})
+	}
 }

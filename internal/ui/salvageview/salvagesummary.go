@@ -113,7 +113,7 @@ func (v *View) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 		v.Fit("  not counted as missing: %s below the log start offset", text.Count(s.DeletedOffsets, "offset"))
 	}
 	if s.UnchosenOffsets > 0 && !v.Quiet {
-		v.Fit("  not counted as missing: %s in the logs between those that you chose", text.Count(s.UnchosenOffsets, "offset"))
+		v.Fit("  not counted as missing: %s in logs that you didn't choose", text.Count(s.UnchosenOffsets, "offset"))
 	}
 	// LostOffsets only counts proven losses. Other offsets without a record may be due to compaction.
 	if unexplained := offsets - s.Records - s.LostOffsets - s.DeletedOffsets - s.UnchosenOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
