@@ -145,7 +145,7 @@ var openAtStart = Reason{
 	Kind:  CauseOutsideLogDirs,
 	Title: "Windows can't replace an open file during log recovery at startup",
 	Why: "After an unclean shutdown, Kafka deletes or renames files that it has mapped itself, so each startup fails again. " +
-		"The records are intact. If the file is an .index or a .timeindex, " +
+		"If the file is an .index or a .timeindex, " +
 		"move both indexes of that segment away while the broker is stopped, and startup rebuilds them. To fix it permanently, " +
 		"run the broker on Linux, in WSL or in a container, with its log dirs on a Linux file system.",
 }

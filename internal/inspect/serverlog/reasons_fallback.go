@@ -85,7 +85,7 @@ var fallbackReasons = []Reason{
 		Title:      "a leader didn't append a producer's batch",
 		askUserFor: theStackTrace, // requested only if the entry has no exception
 		PossibleCauses: []Possibility{
-			{Text: "Too few replicas are in sync, or the batch or its sequence is invalid. The files are intact."},
+			{Text: "Too few replicas are in sync, or the batch or its sequence is invalid, so the broker refused to write it."},
 			{Text: "The disk is full, or the log dir is offline."},
 		},
 		namesOnlyComponent: true,

@@ -86,7 +86,7 @@ var fileReasons = []Reason{
 		Title:            "Windows can't rename or delete an open file",
 		recheckInContext: openOnWindows, // another reason applies to a directory, and while the broker loads its logs
 		Why: "Kafka itself has the file open or mapped while retention, compaction or the deletion of a topic renames it. Less often, " +
-			"a virus scanner or a second broker has it open. The records are intact. Run the broker on Linux, " +
+			"a virus scanner or a second broker has it open. Run the broker on Linux, " +
 			"in WSL or in a container, with its log dirs on a Linux file system. Until then, " +
 			"set log.retention.ms=-1 and log.cleaner.enable=false, and delete no topic.",
 		recognisedBy: []finding.Message{
@@ -124,7 +124,7 @@ var fileReasons = []Reason{
 	{
 		Kind:         CauseOutsideLogDirs,
 		Title:        "Windows can't sync a directory",
-		Why:          "Kafka 3.0.0 tries that for each checkpoint. The records are intact. Upgrade to 3.0.1 or later.",
+		Why:          "Kafka 3.0.0 tries that for each checkpoint, and Windows always refuses it. Upgrade to 3.0.1 or later.",
 		recognisedBy: anyText("AccessDeniedException … WindowsException … Utils.flushDir"),
 	},
 	{
@@ -160,7 +160,7 @@ var fileReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
 		Title: "the broker used a file that it had closed",
-		Why:   "The broker deleted or moved the segment meanwhile, or its log dir had failed before. If there is no earlier error, that is a bug in Kafka, and the files are intact: restart the broker.",
+		Why:   "The broker deleted or moved the segment meanwhile, or its log dir had failed before. If there is no earlier error, that is a bug in Kafka, and the file stays closed until the broker restarts.",
 		recognisedBy: anyText(
 			"ClosedChannelException … in dir",
 			"ClosedChannelException … FileChannelImpl",
@@ -172,8 +172,8 @@ var fileReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
 		Title: "a thread was interrupted while it used a file or a connection",
-		Why: "Java then closes that channel. It happens at shutdown, at a timeout and at the end of a test, and the files are intact. " +
-			"If a log dir went offline, restart the broker.",
+		Why: "Java then closes that channel. It happens at shutdown, at a timeout and at the end of a test. " +
+			"If a log dir went offline, it stays so until the broker restarts.",
 		recognisedBy: anyText("ClosedByInterruptException"),
 	},
 	{

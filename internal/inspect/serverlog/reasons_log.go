@@ -11,7 +11,7 @@ var logReasons = []Reason{
 		Why:   "The cause depends on who got the message.",
 		PossibleCauses: []Possibility{
 			{finding.BatchCRCMismatch, "A consumer or a follower got this: the batch is damaged in the log of the partition's leader. Check that broker."},
-			{Text: "A producer got this: the broker refused its batch, and the log is intact. The record has no key and the topic is compacted, or the client has a bug."},
+			{Text: "A producer got this: the broker refused its batch, and didn't write it. The record has no key and the topic is compacted, or the client has a bug."},
 		},
 		causeIsInException: true,
 		recognisedBy: []finding.Message{
@@ -30,7 +30,7 @@ var logReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
 		Title: "a reader can't decode a batch",
-		Why:   "Read the partition with Kafka's console consumer too. If that works, the log is intact.",
+		Why:   "Read the partition with Kafka's console consumer too. If that works, suspect the first reader.",
 		PossibleCauses: []Possibility{
 			{Text: "The client is too old for the batch's format or codec, or is set to an old protocol version. If the check of the files finds nothing, upgrade the client."},
 			{finding.BatchCRCMismatch, "The batch is damaged on the leader."},
@@ -49,7 +49,7 @@ var logReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Code:  finding.BatchDecompressFailed,
 		Title: "a batch can't be decompressed",
-		Why:   "Read the partition with a current client too. If that works, the log is intact.",
+		Why:   "Read the partition with a current client too. If that works, suspect the first client.",
 		PossibleCauses: []Possibility{
 			{finding.BatchDecompressFailed, "A producer compressed it wrongly, or it is damaged on the leader."},
 			{Text: "The reader's compression library has a bug. If the check of the files finds nothing, upgrade the client or the broker."},
@@ -75,7 +75,7 @@ var logReasons = []Reason{
 		Title: "a log has zeros where a batch should begin",
 		Why:   "A size of 0 means that nothing was written there, or that the file system lost it.",
 		PossibleCauses: []Possibility{
-			{finding.LogZeroTail, "The zeros are at the end of the log. A power loss can leave them there. They are also normal in a preallocated log that is in use or whose broker was killed. Such a log isn't damaged, but run Kafka's tools on a copy of it."},
+			{finding.LogZeroTail, "The zeros are at the end of the log. A power loss can leave them there. They are also normal in a preallocated log that is in use or whose broker was killed. Run Kafka's tools only on a copy of such a log."},
 			{finding.LogZeroHole, "The zeros are in the middle of the log. Log recovery would delete the intact records after them."},
 		},
 		recognisedBy: []finding.Message{
@@ -145,7 +145,7 @@ var logReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
 		Title: "a client asked to fetch a negative number of bytes",
-		Why:   "The size in the message is the fetch size that the client sent, so the broker also logs this for intact files.",
+		Why:   "The size in the message is the fetch size that the client sent, and doesn't come from a file.",
 		PossibleCauses: []Possibility{
 			{Text: "The client's fetch size has overflowed. For example, old releases of Sarama double it whenever a response has no complete batch. Limit the client's fetch size, or upgrade the client."},
 			{finding.BatchBadSize, "The batch at the request's fetchOffset has a damaged size, so the client kept raising its fetch size to get all of it."},
@@ -155,7 +155,7 @@ var logReasons = []Reason{
 	{
 		Kind:         CauseOutsideLogDirs,
 		Title:        "Kafka can't read the end of a segment of 2 GiB",
-		Why:          "Old releases overflow an integer there. The segment is intact. Upgrade, and lower segment.bytes.",
+		Why:          "Old releases overflow an integer there, whatever the segment holds. Upgrade, and lower segment.bytes.",
 		recognisedBy: anyText("log header … Started read from position 21474836"),
 	},
 	{
@@ -219,7 +219,7 @@ var logReasons = []Reason{
 		Why:   "If a consumer or a follower got this, check the partition's leader. Don't delete the segment: intact records may follow.",
 		PossibleCauses: []Possibility{
 			{finding.BatchBadSize, "A crash, a full disk or a failing disk damaged the segment."},
-			{finding.IndexPositionNotABatch, "An index points into a batch. The log is intact; rebuild the index."},
+			{finding.IndexPositionNotABatch, "An index points into a batch, so the broker reads other bytes as a size. Rebuild the index."},
 		},
 		recognisedBy: []finding.Message{
 			{Exception: "CorruptRecordException", Text: "Found record size … smaller than minimum"},

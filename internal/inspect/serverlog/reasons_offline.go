@@ -172,7 +172,7 @@ var offlineReasons = []Reason{
 		recheckInContext: operationFailed,
 		askUserFor:       theStackTrace,
 		PossibleCauses: []Possibility{
-			{Text: "On Windows or a Windows share: Kafka has the file open. The records are intact. Run the broker on Linux, with a block device."},
+			{Text: "On Windows or a Windows share: Kafka has the file open. Run the broker on Linux, with a block device."},
 			{Text: "Another program, such as a job that cleans /tmp, has deleted the file."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory, or the disk is full or read-only."},
 		},
@@ -247,7 +247,7 @@ var onWindows = newNarrowed(Reason{
 	Title:      "a log dir on Windows went offline",
 	askUserFor: theWholeLog,
 	PossibleCauses: []Possibility{
-		{Text: "Retention, compaction or the deletion of a topic renamed a file that Kafka had open, which Windows refuses. The records are intact. Run the broker on Linux, in WSL or in a container."},
+		{Text: "Retention, compaction or the deletion of a topic renamed a file that Kafka had open, which Windows refuses. Run the broker on Linux, in WSL or in a container."},
 		{Text: "The disk is full, or the broker's user isn't allowed to write it."},
 	},
 })

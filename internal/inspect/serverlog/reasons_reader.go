@@ -28,7 +28,7 @@ var readerReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
 		Title: "Graylog processes its journal too slowly",
-		Why:   "Retention deletes messages that Graylog hasn't read. The journal is intact. Check the outputs, or raise message_journal_max_size and message_journal_max_age.",
+		Why:   "Retention deletes messages that Graylog hasn't read. Check the outputs, or raise message_journal_max_size and message_journal_max_age.",
 		recognisedBy: anyText(
 			"Read offset … before start of log at",
 			"Journal utilization … has gone over",
@@ -42,7 +42,7 @@ var readerReasons = []Reason{
 		Why:   "Graylog finds no message at an offset before the journal's end, and tries the next one.",
 		PossibleCauses: []Possibility{
 			{Text: "A full disk or a power loss has damaged a segment, or one is missing."},
-			{Text: "The committed read offset is older than the journal's start. The segments are intact, and the warnings end when Graylog gets there."},
+			{Text: "The committed read offset is older than the journal's start. The warnings end when Graylog gets there."},
 		},
 		recognisedBy: anyText("Couldn't read any messages from offset … but journal has more messages"),
 	},
@@ -139,7 +139,7 @@ var readerReasons = []Reason{
 		Why:   "The committed read offset must be between the log's start and its end.",
 		PossibleCauses: []Possibility{
 			{finding.JournalReadOffset, "The read offset is past the end: a crash or a deletion shortened the journal, and Graylog processes nothing until the log gets there."},
-			{Text: "The read offset is within the log. The journal is fine."},
+			{Text: "The read offset is within the log, where it belongs."},
 		},
 		recognisedBy: anyText("Committed read offset:"),
 	},

@@ -50,7 +50,7 @@ var remoteReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
 		Title: "the broker can't read its local copy of a remote segment's index",
-		Why:   "An interrupted read has closed the file in remote-log-index-cache, and every later read of that segment fails. The records are intact. Restart the broker.",
+		Why:   "An interrupted read has closed the file in remote-log-index-cache, and every later read of that segment fails until the broker restarts.",
 		recognisedBy: anyText(
 			"Failed read position from the transaction index … remote-log-index-cache",
 			"Failed to read from the transaction index … remote-log-index-cache",

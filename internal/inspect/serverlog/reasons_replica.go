@@ -48,7 +48,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
 		Title: "a follower's offset is outside of its leader's log",
-		Why:   "Retention, kafka-delete-records.sh or an election moved the leader's log during the fetch. The files are intact. If the follower stays out of sync, restart its broker.",
+		Why:   "Retention, kafka-delete-records.sh or an election moved the leader's log during the fetch. If the follower stays out of sync, restart its broker.",
 		recognisedBy: anyText(
 			"OffsetOutOfRangeException … ReplicaFetcher",
 			"Current offset … out of range; reset offset to … ReplicaFetcher",

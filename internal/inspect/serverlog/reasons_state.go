@@ -103,7 +103,7 @@ var stateReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
 		Title: "a coordinator has stale state of a partition",
-		Why:   "This broker led the partition before, and didn't unload it. That is a bug in Kafka, and the log is intact. Restart this broker.",
+		Why:   "This broker led the partition before, and didn't unload it. That is a bug in Kafka, and the stale state stays in memory until this broker restarts.",
 		recognisedBy: anyText(
 			"Unexpected unload of active group",
 			"as part of loading metadata at epoch",
