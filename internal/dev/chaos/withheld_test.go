@@ -66,6 +66,28 @@ func TestACopyOfTheCoordinatorsLogEndsTheQuestion(t *testing.T) {
 	}
 }
 
+// Copies that lack the commit may be old, so they justify no abort. But the operator has done as asked.
+func TestCopiesWithoutTheCommitAreNotAskedForAgain(t *testing.T) {
+	o := lostOnlyCommit.begin(t, 2)
+	node := o.Partitions[1].Replicas[0].Node()
+	args := o.argumentsFor(1<<(node-1), extras{leaders: true})
+	o.followBlindly(args)
+	replicas := o.Partitions[2].Replicas
+	keeper := node%int32(len(replicas)) + 1
+	lacksCommit := func(r *chaos.Replica) bool { return r.Node() != node && r.Node() != keeper }
+	old := replicas[slices.IndexFunc(replicas, lacksCommit)].Path
+	fetched := filepath.Join(o.work, "fetched")
+	for copies := 1; copies < len(replicas); copies++ {
+		o.check(os.CopyFS(filepath.Join(fetched, fmt.Sprint(copies), filepath.Base(old)), os.DirFS(old)))
+		s := o.screenFor(append(args, "--from", fetched))
+		hasAll := copies == len(replicas)-1
+		offersAbort := len(s.MoreSteps) > 0 && strings.Contains(s.MoreSteps[len(s.MoreSteps)-1].Command, "--abort")
+		if strings.Contains(s.Command, "FETCHED") == hasAll || changesFiles(s.Command) || !offersAbort {
+			t.Errorf("%d copies: %+v", copies, s)
+		}
+	}
+}
+
 // withholdCopies gives status every subset of the log dirs, with and without --leaders and an old backup, and runs each of its
 // commands without a thought. That must never give up or abort a record which the advice keeps when it sees everything.
 func (day badDay) withholdCopies(t *testing.T, seed uint64) {

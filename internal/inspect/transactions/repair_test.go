@@ -148,21 +148,55 @@ func TestACommittedTransactionIsOnlyAbortedIfNoRepairWritesItsMarker(t *testing.
 	}
 }
 
-func TestACopyOfTheCoordinatorsLogShowsTheCommit(t *testing.T) {
-	partition := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 1)}, clean: true}.write(t)
-	fetched := t.TempDir()
-	copied := filepath.Join(fetched, "2", "__transaction_state-0")
-	if err := errors.Join(os.Mkdir(filepath.Dir(copied), 0o700), os.Rename(filepath.Join(partition, "..", filepath.Base(copied)), copied)); err != nil {
+// moveInto moves a directory into a new one, and returns its new path.
+func moveInto(t *testing.T, parent, dir string) string {
+	moved := filepath.Join(parent, filepath.Base(dir))
+	if err := errors.Join(os.MkdirAll(parent, 0o700), os.Rename(dir, moved)); err != nil {
 		t.Fatal(err)
 	}
-	var open []*Transaction
-	for r, err := range Read(t.Context(), storetest.Open(t, partition, fetched), false) {
+	return moved
+}
+
+// reportOn returns the report on the first of some paths.
+func reportOn(t *testing.T, paths ...string) *Report {
+	for r, err := range Read(t.Context(), storetest.Open(t, paths...), false) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		open = append(open, r.OpenList...)
+		return r
 	}
-	if len(open) != 1 || !open[0].wasCommitted() {
-		t.Errorf("%+v", open)
+	return nil
+}
+
+func TestACopyOfTheCoordinatorsLogShowsTheCommit(t *testing.T) {
+	partition := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 1)}, clean: true}.write(t)
+	logDir, fetched := filepath.Dir(partition), t.TempDir()
+	moveInto(t, filepath.Join(fetched, "2"), filepath.Join(logDir, "__transaction_state-0"))
+
+	r := reportOn(t, partition, fetched)
+	want := advice.Kafsck("repair", "--commit", "pay-0:0", "--from").Paths(fetched, logDir).Line()
+	if got := r.NextStep(false).Line(); !r.OpenList[0].wasCommitted() || got != want {
+		t.Errorf("in its log dir: %s", got)
+	}
+
+	lone := moveInto(t, t.TempDir(), partition)
+	if step := reportOn(t, lone, fetched).NextStep(false); !strings.Contains(step.Why, "other logs show a commit") {
+		t.Errorf("a lone copy: %+v", step)
+	}
+	if got := adviceFor(t, lone); !strings.Contains(got, "kafsck transactions --partition pay-0 LOGDIR FETCHED\n") {
+		t.Errorf("a lone copy without that log:\n%s", got)
+	}
+}
+
+func TestCopiesWithoutAnOutcomeAreNotAskedForAgain(t *testing.T) {
+	partition := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 2)}, clean: true}.write(t) // of another producer
+	logDir, fetched := filepath.Dir(partition), t.TempDir()
+	moveInto(t, filepath.Join(fetched, "2"), filepath.Join(logDir, "__transaction_state-0"))
+	moveInto(t, t.TempDir(), filepath.Join(logDir, "__cluster_metadata-0")) // so that there may be other brokers
+
+	r := reportOn(t, partition, fetched)
+	later := r.NextStep(false).Later
+	if r.OpenList[0].Abort != nil || len(later) != 2 || later[0].Line() != "" || !strings.HasPrefix(later[1].Instruction, "only if your copies") {
+		t.Errorf("%+v", later)
 	}
 }

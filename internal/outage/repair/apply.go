@@ -85,6 +85,7 @@ func Apply(ctx context.Context, s *store.Store, o Options, keepIn string, writin
 		return nil, err
 	}
 	a.forgetAppliedAnswers()
+	a.noteOutdatedAnswers()
 	// The steps have changed the free space, so update what the plan says about full disks and room for refetches.
 	a.recheckFullDisks()
 	for _, amount := range a.Refetches {

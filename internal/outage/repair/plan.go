@@ -53,6 +53,8 @@ type Plan struct {
 	ContradictedAnswers []Answer
 	// usedAnswers are the transactions that got their outcome from --commit or --abort.
 	usedAnswers []decision.TransactionID
+	// hasOutdatedAnswers means that the plan was applied, and that the new files may suggest other outcomes than it does.
+	hasOutdatedAnswers bool
 	// lastCommits has the damaged partitions of __consumer_offsets, by name.
 	lastCommits map[string]*groups.LastCommits
 	// lostLogStarts caches LostLogStarts, for which the problem of each partition asks.

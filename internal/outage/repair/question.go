@@ -129,9 +129,29 @@ func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) ad
 	// Only after a crash is an unknown outcome likely to be an abort.
 	mayHaveCommitted := func(t *decision.OpenTransaction) bool { return !t.AtLostEnd && t.IsUnknown() }
 	if slices.ContainsFunc(transactions, mayHaveCommitted) {
-		instruction += ". First find out how each one ended, and change --abort to --commit where the application committed"
+		instruction += ". First find out how each one ended, and " + transactions.howToCorrect()
 	}
 	return commands.Apply(instruction, flags.With(transactions.answerFlags()...)...)
+}
+
+// IfPeerIsGone returns the one command that accepts the losses about which a question, which may be nil, asks. It is the zero Step
+// unless a single broker is unread: several are rarely all gone for good, and usually just run.
+func (plan *Plan) IfPeerIsGone(question *advice.Question) advice.Step {
+	var flags advice.Command
+	var peers []int32
+	var cautions strings.Builder
+	for _, d := range plan.Decisions {
+		if d.IfPeersAreGone != nil && d.IsAskedBy(question) {
+			flags = append(flags, d.IfPeersAreGone...)
+			peers = append(peers, d.Peers...)
+			cautions.WriteString(d.SurplusCaution)
+		}
+	}
+	if peers = slices.Compact(slices.Sorted(slices.Values(peers))); len(peers) != 1 {
+		return advice.Step{}
+	}
+	instruction := "only if the files of " + survey.Brokers(peers) + " are gone for good, and no backup has the records, accept their loss"
+	return plan.full.WithRoom(plan.Commands().Apply(instruction+cautions.String(), flags...))
 }
 
 // hasOtherWork reports whether there is real damage: the check found a problem that startup doesn't repair without

@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/outage/repair/decision"
 	"github.com/kafsck/kafsck/internal/outage/repair/planned"
 	"github.com/kafsck/kafsck/internal/outage/repair/suggest"
+	"github.com/kafsck/kafsck/internal/segments/salvage"
 )
 
 // openTransactions are transactions whose outcomes the operator has to give.
@@ -25,6 +26,14 @@ func transactionsIn(decisions []*decision.Decision) (all openTransactions) {
 		}
 	}
 	return all
+}
+
+// toAnswer returns the transactions for which a suggested command may have answers.
+func (plan *Plan) toAnswer() openTransactions {
+	if plan.hasOutdatedAnswers {
+		return nil
+	}
+	return transactionsIn(plan.Decisions)
 }
 
 // recommended returns the only transactions whose answers may become a next step.
@@ -54,11 +63,24 @@ func (all openTransactions) areProven() bool {
 	return !slices.ContainsFunc(all, func(t *decision.OpenTransaction) bool { return !t.IsProven() })
 }
 
+// howToCorrect says what to change in the answerFlags if the application knows better.
+func (all openTransactions) howToCorrect() string {
+	guessesCommit := func(t *decision.OpenTransaction) bool { return t.CommittedElsewhere && !t.IsProven() }
+	if slices.ContainsFunc(all, guessesCommit) {
+		return "give --commit only where the application committed, and otherwise --abort"
+	}
+	return "change --abort to --commit where the application committed"
+}
+
 func (all openTransactions) question() string {
 	if all.areProven() {
 		return "only other logs show how " + text.Count(len(all), "transaction") + " ended"
 	}
-	return "kafsck can't tell how " + text.Count(len(all), "transaction") + " ended"
+	question := "kafsck can't tell how " + text.Count(len(all), "transaction") + " ended"
+	if unread := all.unread(); unread.OnOtherBrokers() && unread.AreCopied {
+		question += ": your copies of " + unread.Log + " prove no outcome"
+	}
+	return question
 }
 
 // explainAnswers says what the answerFlags of a suggested command do.
@@ -103,7 +125,7 @@ func (all openTransactions) explainAnswers() string {
 // AnswerAtLostEnds returns the command that applies the plan, and ends the transactions that a crash has left open. It leaves
 // out those that an unread log may decide, and is the zero Step if none is left.
 func (plan *Plan) AnswerAtLostEnds() advice.Step {
-	open := transactionsIn(plan.Decisions).recommended()
+	open := plan.toAnswer().recommended()
 	if len(open) == 0 {
 		return advice.Step{}
 	}
@@ -121,17 +143,17 @@ func (plan *Plan) answerAll() advice.Step {
 			cautions.WriteString(d.SurplusCaution)
 		}
 	}
-	open := transactionsIn(plan.Decisions)
+	open := plan.toAnswer()
 	onlyAtLostEnds := losses == nil && len(open.recommended()) == len(open)
 	if len(open) == 0 || onlyAtLostEnds {
 		return advice.Step{}
 	}
-	instruction := "find out how each transaction ended, and change --abort to --commit where the application committed"
+	instruction := "find out how each transaction ended, and " + open.howToCorrect()
 	if open.areProven() {
 		instruction = "give each transaction the outcome that other logs show"
 	}
 	if unread := open.unread(); unread.Any() {
-		instruction = suggest.WithoutCoordinatorLogs(unread) + ", " + instruction
+		instruction = suggest.WithoutUnreadLogs(unread) + ", " + instruction
 	}
 	if losses != nil {
 		instruction += ". The command also accepts the loss of the missing records" + cautions.String()
@@ -139,15 +161,15 @@ func (plan *Plan) answerAll() advice.Step {
 	return plan.Commands().Apply(instruction, losses.With(open.answerFlags()...)...)
 }
 
-// AskForCoordinators returns the step that gets the unread logs which may show how transactions ended, with the answers for an
+// AskForUnreadLogs returns the step that gets the unread logs which may show how transactions ended, with the answers for an
 // operator who can't. It is the zero Step if there are no such logs.
-func (plan *Plan) AskForCoordinators() advice.Step {
-	open := transactionsIn(plan.Decisions)
+func (plan *Plan) AskForUnreadLogs() advice.Step {
+	open := plan.toAnswer()
 	unread := open.unread()
 	if !unread.Any() {
 		return advice.Step{}
 	}
-	step := plan.Commands().StatusWithCoordinatorLogs(unread)
+	step := plan.Commands().StatusWithUnreadLogs(unread)
 	step.Why = open.question()
 	step.More = []advice.Step{plan.answerAll()}
 	return step
@@ -160,7 +182,7 @@ func (plan *Plan) askAboutTransactions(d *decision.Decision) advice.Step {
 	case d.HasRecommendedOutcome():
 		return plan.AnswerAtLostEnds()
 	case d.Transaction != nil && d.Transaction.Unread.Any():
-		return plan.AskForCoordinators()
+		return plan.AskForUnreadLogs()
 	}
 	step := advice.Step{Why: transactionsIn(plan.Decisions).question(), Instruction: d.ShortAdvice}
 	if d.FollowUps != nil {
@@ -213,6 +235,15 @@ type Answer struct {
 	Commits bool
 	// IsRefuted means that other logs prove the other outcome, and don't just suggest it.
 	IsRefuted bool
+}
+
+// noteOutdatedAnswers sets hasOutdatedAnswers. The plan was made before the steps wrote their markers, and a commit marker in one
+// partition is evidence for the same transaction in the others.
+func (a *Applied) noteOutdatedAnswers() {
+	commits := func(m salvage.Marker) bool { return m.Outcome == salvage.Commit }
+	getsCommit := func(r *planned.Replica) bool { return r.Rewritten && slices.ContainsFunc(r.Log.Markers, commits) }
+	hasNewCommit := func(p *planned.Partition) bool { return slices.ContainsFunc(p.Replicas, getsCommit) }
+	a.hasOutdatedAnswers = !transactionsIn(a.Decisions).areProven() && slices.ContainsFunc(a.partitions, hasNewCommit)
 }
 
 // forgetAppliedAnswers keeps the next command from repeating an answer whose marker has been written.

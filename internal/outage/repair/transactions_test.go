@@ -260,3 +260,28 @@ func TestRecordsThatAnotherReplicaStillHasAreNotPurged(t *testing.T) {
 	repairtest.Equal(t, "the first replica asks", o.decision().Path, s.Replica(0))
 	repairtest.Equal(t, "decision", o.decision().Kind, decision.Transaction)
 }
+
+func TestARepairThatWritesACommitSuggestsNoOutcomeFromBefore(t *testing.T) {
+	for _, commits := range []bool{true, false} {
+		s := kraft(t, "aB").withSecondPartition().losesPower(0, 4)
+		s.write("0"+watermarks, "0\n2\nt 0 4\nt 1 4\n").write("0"+recoveryPoints, "0\n2\nt 0 0\nt 1 0\n")
+		s.plans("transaction? 0/t-0", "transaction? 0/t-1")
+		answer := []decision.TransactionID{{Partition: "t-0", FirstOffset: 1}}
+		if commits {
+			s.options.Commit = answer
+		} else {
+			s.options.Abort = answer
+		}
+		repairtest.Mentions(t, s.repair().AnswerAtLostEnds().Line(), "--abort t-1:1", !commits)
+	}
+}
+
+func TestTheCorrectionOfAnAnswerNamesItsFlag(t *testing.T) {
+	repairtest.Rows[decision.OpenTransaction, bool]{
+		"an unknown outcome": {Want: true},
+		"a proven commit":    {In: decision.OpenTransaction{CommittedElsewhere: true}, Want: true},
+		"a likely commit":    {In: decision.OpenTransaction{CommittedElsewhere: true, IsSuggestion: true}},
+	}.Check(t, func(open decision.OpenTransaction) bool {
+		return strings.HasPrefix(openTransactions{{}, &open}.howToCorrect(), "change --abort to --commit")
+	})
+}

@@ -169,3 +169,57 @@ func TestNoAbortIsRecommendedWhileACoordinatorsLogIsUnread(t *testing.T) {
 	o.runs(o.Next(), "").runs(next, "status --from").runs(firstOf(t, next.More), "repair --abort")
 	repairtest.Mentions(t, next.Instruction, "brokers 1 and 2", true)
 }
+
+// ledByNobody describes the only replica of t-0, and a partition of another topic that broker 0 should have.
+func ledByNobody(otherTopic, itsLeader string) string {
+	return "Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n" +
+		"Topic: " + otherTopic + " Partition: 0 Leader: " + itsLeader + " Replicas: 0,1 Isr: 1\n"
+}
+
+func TestTheLeadersFileShowsThatALogDirIsUnread(t *testing.T) {
+	crashed := func(leaders string) *scene { return zooKeeper(t, "ab").losesPower(0, 4).leaders(leaders) }
+	lacksU := ledByNobody("u", "none")
+	repairtest.Rows[*scene, bool]{
+		"a partition has left no trace":        {In: crashed(lacksU), Want: true},
+		"it is there":                          {In: crashed(lacksU).withTopicU()},
+		"a checkpoint shows that it was there": {In: crashed(lacksU).write("0"+watermarks, "0\n2\nt 0 4\nu 0 0\n")},
+		"the broker can fetch it":              {In: crashed(ledByNobody("u", "1"))},
+		"the configuration lists all log dirs": {In: crashed(lacksU).config()},
+	}.Check(t, func(s *scene) bool { return s.plan().replica(0).Partition.Seen.UnreadCopies().LogDirs })
+}
+
+func TestNoAbortIsRecommendedWhileALogDirIsUnread(t *testing.T) {
+	const coordinator = "Topic: __transaction_state Partition: 0 Leader: none Replicas: 0 Isr: 0\n"
+	crashed := func(leaders string) *scene {
+		return zooKeeper(t, "aB").losesPower(0, 4).acceptLoss().leaders(leaders + coordinator)
+	}
+	withCoordinator := func(s *scene) *scene {
+		return s.write("0/__transaction_state-0/00000000000000000000.log", "")
+	}
+	for name, s := range map[string]*scene{
+		"it may have the coordinator's log": crashed(ledByNobody("u", "1")),
+		"it may have a commit marker":       withCoordinator(crashed(ledByNobody("u", "none"))),
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := s.plan()
+			step := o.AskForUnreadLogs()
+			o.runs(o.AnswerAtLostEnds(), "").runs(step, "status --config")
+			repairtest.Mentions(t, firstOf(t, step.More).Line(), "--abort t-0:1", true)
+		})
+	}
+	o := withCoordinator(crashed(ledByNobody("u", "1"))).plan()
+	repairtest.Mentions(t, o.AnswerAtLostEnds().Line(), "--abort t-0:1", true)
+}
+
+func TestAKnownPeerMayBeGoneForGood(t *testing.T) {
+	o := kraft(t, "ab|c", "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0", "1").plan()
+	step := o.IfPeerIsGone(o.Question())
+	o.runs(step, giveUp).recommends("")
+	repairtest.Mentions(t, step.Instruction, "only if the files of broker 2 are gone for good", true)
+
+	o = kraft(t, "ab|c", "ab|c", "ab|c").zero(0, 0).only("0").plan() // the ordinary failure of one broker
+	o.runs(o.IfPeerIsGone(o.Question()), "")
+
+	o = zooKeeper(t, "ab|c").zero(0, 0).plan() // its question has a case for an only broker
+	o.runs(o.IfPeerIsGone(o.Question()), "")
+}

@@ -105,14 +105,14 @@ func (s *Report) obstacle() string {
 // OfApplied concludes a repair that was carried out.
 func OfApplied(a *repair.Applied) *OfRepair {
 	o := &OfRepair{Outcome: outcome.Damage.If(leavesWork(a))}
-	withAnswers, forCoordinators := a.AnswerAtLostEnds(), a.AskForCoordinators()
+	withAnswers, forUnreadLogs := a.AnswerAtLostEnds(), a.AskForUnreadLogs()
 	switch question := a.Question(); {
 	case question != nil && a.TookNoStep() && !a.Changed:
 		o.Question = question
 	case !withAnswers.IsZero():
 		o.Next = withAnswers
-	case !forCoordinators.IsZero():
-		o.Next = forCoordinators
+	case !forUnreadLogs.IsZero():
+		o.Next = forUnreadLogs
 	case len(a.OpenDecisions()) > 0:
 		o.Next = a.Commands().Status().WithInstruction("don't start the broker yet, because problems remain. See what to do about them")
 	default:

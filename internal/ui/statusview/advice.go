@@ -35,12 +35,15 @@ func (v statusView) addAdvice(l *layout) {
 	question := new(*v.next.Question)
 	l.explanation = optional(v.p.Paragraph("", question.Unknown))
 	question.Unknown = ""
-	if v.isBrief() && len(v.next.LastResorts) > 0 {
+	if !v.All && len(v.next.LastResorts) > 0 {
 		l.omittedChoices = "riskier choices"
 	}
 	question, omitsCases := v.p.BriefQuestion(*question, v.questionForm, "--all")
 	if omitsCases {
 		l.omittedChoices = ui.OmittedCases(question)
+	}
+	if !v.All {
+		question = v.p.WithLastCase(*question, v.next.IfPeerIsGone, v.questionForm)
 	}
 	l.choices = v.p.LayOutQuestion(question)
 	l.hint = v.hintAboutAborts(question.OnlyBroker)

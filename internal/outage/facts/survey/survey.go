@@ -74,6 +74,7 @@ type Cluster struct {
 	epochKnown map[*facts.LogDir]bool          // caches whether a log dir may have its broker's last epoch
 	lastRuns   map[*facts.LogDir]facts.LastRun // the results of lastRunOf
 	unused     map[*facts.LogDir]unusedContent // the results of unusedIn
+	disks      givenDisks
 }
 
 // Read checks the log dirs, and compares the copies of each partition. The report has all

@@ -27,6 +27,9 @@ type UnreadCopies struct {
 	UnknownBrokers bool
 	// LogDirs means that a broker whose files were given may have a disk that wasn't given, or isn't mounted.
 	LogDirs bool
+	// AreCopied means that the operator has given a copy for each of those brokers, as asked. Only the operator knows whether
+	// these are current, so they stay unread, but asking for them again would lead in a circle.
+	AreCopied bool
 }
 
 // Any reports whether there is such a copy.
@@ -34,6 +37,9 @@ func (u UnreadCopies) Any() bool { return u.OnOtherBrokers() || u.LogDirs }
 
 // OnOtherBrokers reports whether a replica wasn't read.
 func (u UnreadCopies) OnOtherBrokers() bool { return u.UnknownBrokers || len(u.Brokers) > 0 }
+
+// NeedsCopying reports whether the operator has yet to copy a replica from another broker.
+func (u UnreadCopies) NeedsCopying() bool { return u.OnOtherBrokers() && !u.AreCopied }
 
 // Holders names the brokers in a sentence.
 func (u UnreadCopies) Holders() string {
@@ -49,7 +55,7 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 	// For example, an interrupted move between two disks leaves a copy on each.
 	mayBeOnOtherDisk := func(r *Replica) bool {
 		files := r.LogDir.Evidence
-		return files.DisksToAskFor() > 0 || r.MayBeOnUnknownDisk() && !hasAllDisks(files)
+		return p.cluster.disks.areIncomplete(files, p.cluster.Leaders) || r.MayBeOnUnknownDisk() && !hasAllDisks(files)
 	}
 	return UnreadCopies{
 		Log:            p.Name.String(),
@@ -60,14 +66,56 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 	}
 }
 
+// MayBeOnUnknownDisk reports whether a missing directory may have been moved to a disk that no file mentions.
+func (r *Replica) MayBeOnUnknownDisk() bool {
+	return r.DirectoryMissing() && r.LogDir.Evidence.HasHistory() && r.LogDir.Evidence.MayHaveUnknownDisks()
+}
+
 // hasAllDisks reports whether all log dirs of a broker are known to be given. A KRaft broker with several disks registers them.
 func hasAllDisks(files *evidence.Dir) bool {
 	return files.DisksToAskFor() == 0 && (files.Broker.Mode == evidence.KRaft || !files.MayHaveUnknownDisks())
 }
 
-// MayBeOnUnknownDisk reports whether a missing directory may have been moved to a disk that no file mentions.
-func (r *Replica) MayBeOnUnknownDisk() bool {
-	return r.DirectoryMissing() && r.LogDir.Evidence.HasHistory() && r.LogDir.Evidence.MayHaveUnknownDisks()
+// givenDisks caches, for each log dir, whether its broker has another one that wasn't given.
+type givenDisks struct{ incomplete map[*evidence.Dir]bool }
+
+func (g *givenDisks) areIncomplete(files *evidence.Dir, leaders *described.Cluster) bool {
+	if g.incomplete == nil {
+		g.incomplete = make(map[*evidence.Dir]bool)
+	}
+	if _, isCached := g.incomplete[files]; !isCached {
+		g.incomplete[files] = files.DisksToAskFor() > 0 || leadersShowOtherDisk(files, leaders)
+	}
+	return g.incomplete[files]
+}
+
+// leadersShowOtherDisk reports whether the --leaders file, which may be nil, gives a broker a partition of which its given log dirs
+// have no trace. With ZooKeeper, nothing else shows that there is another disk.
+func leadersShowOtherDisk(files *evidence.Dir, leaders *described.Cluster) bool {
+	isNew := func(d *logdir.Dir) bool { return d.HighWatermarks == nil && d.RecoveryPoints == nil }
+	// A new disk explains the missing partitions: they were on the one that it replaces.
+	if leaders == nil || hasAllDisks(files) || slices.ContainsFunc(files.Broker.Dirs, isNew) {
+		return false
+	}
+	node := files.NodeID()
+	for _, topic := range leaders.Topics {
+		for _, line := range topic.Partitions {
+			// A repair may have moved such a replica away, so that the broker fetches it again.
+			isLedElsewhere := line.Leader != described.NoLeader && line.Leader != node
+			if slices.Contains(line.Replicas, node) && !isLedElsewhere && !hasOrHasLost(files.Broker.Dirs, nameOf(line)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hasOrHasLost reports whether one of some log dirs has a partition, or its checkpoint shows that it had.
+func hasOrHasLost(dirs []*logdir.Dir, name logdir.PartitionDir) bool {
+	return slices.ContainsFunc(dirs, func(d *logdir.Dir) bool {
+		_, isListed := d.Checkpoint(logdir.KindHighWatermarks).Value.Lookup(name.Topic, name.Partition)
+		return isListed || d.Has(name.Topic, name.Partition)
+	})
 }
 
 // Coordinators reads __transaction_state on first use, once for each cluster.
@@ -78,6 +126,7 @@ type Coordinators struct {
 
 	byCluster map[string]txnstate.Producers
 	unread    map[coordinatorLog]UnreadCopies // thousands of open transactions may ask for the same
+	disks     givenDisks
 }
 
 // coordinatorLog is the Log of some UnreadCopies, in the cluster of a log dir.
@@ -101,8 +150,9 @@ func (c *Coordinators) States(ctx context.Context, cluster string) txnstate.Prod
 // anyCoordinatorLog is the Log of a producer that no given copy knows.
 var anyCoordinatorLog = topics.TransactionState.String() + "-*"
 
-// UnreadCopies returns the replicas of __transaction_state that may show how a producer's transaction ended. The log dir d, which
-// may be nil, has its records. One replica isn't enough, because it may lag, or have lost its end in the same power cut.
+// UnreadCopies returns the logs that may show how a producer's transaction ended. The log dir d, which may be nil, has its
+// records. One replica of __transaction_state isn't enough, because it may lag, or have lost its end in the same power cut.
+// Any other disk of a given broker counts too, because a partition there may have kept the commit marker.
 func (c *Coordinators) UnreadCopies(ctx context.Context, d *logdir.Dir, producerID int64) UnreadCopies {
 	log := coordinatorLog{d, anyCoordinatorLog}
 	if state := c.States(ctx, d.ClusterID())[producerID]; state != nil {
@@ -116,36 +166,77 @@ func (c *Coordinators) UnreadCopies(ctx context.Context, d *logdir.Dir, producer
 
 func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 	assigned, isKnown := c.assignment(d)
-	unread := UnreadCopies{Log: log, UnknownBrokers: !isKnown}
-	dirs := slices.DeleteFunc(c.Store.Dirs(), func(o *logdir.Dir) bool { return o.ClusterID() != d.ClusterID() })
-	isGiven := func(node int32) bool {
-		return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && hasAllDisks(c.Store.DirEvidence(o)) })
+	isOfNoBroker := func(o *logdir.Dir) bool { return o.ClusterID() != d.ClusterID() || o.Node() < 0 }
+	dirs := slices.DeleteFunc(c.Store.Dirs(), isOfNoBroker)
+	copies := c.countCopies(d, dirs)
+	unread := UnreadCopies{
+		Log:            log,
+		UnknownBrokers: !isKnown,
+		LogDirs:        slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return c.disks.areIncomplete(c.Store.DirEvidence(o), c.Leaders) }),
+		AreCopied:      isKnown || copies[log] > 0,
 	}
 	for number, nodes := range assigned {
 		name := logdir.PartitionDir{Topic: topics.TransactionState.String(), Partition: number}
 		if log != anyCoordinatorLog && log != name.String() {
 			continue
 		}
-		isRead := func(node int32) bool {
-			return slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return o.Node() == node && hasOrHasLost(o, name) })
-		}
-		// A given broker without the directory has nothing to add, for example because a repair lets it fetch the log again. But if
-		// no broker has a trace of it, the log is somewhere else.
-		holders := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return isRead(node) || isGiven(node) })
-		if len(holders) == 0 && !slices.ContainsFunc(nodes, isRead) {
-			holders = nodes
-		}
+		holders, mayBeOnOtherDisk := c.unreadReplicas(name, nodes, dirs)
 		unread.Brokers = append(unread.Brokers, holders...)
+		unread.LogDirs = unread.LogDirs || mayBeOnOtherDisk
+		unread.AreCopied = unread.AreCopied && copies[name.String()] >= len(holders)
 	}
 	slices.Sort(unread.Brokers)
 	unread.Brokers = slices.Compact(unread.Brokers)
 	return unread
 }
 
-// hasOrHasLost reports whether a log dir has a partition, or its checkpoint shows that it had.
-func hasOrHasLost(d *logdir.Dir, name logdir.PartitionDir) bool {
-	_, isListed := d.Checkpoint(logdir.KindHighWatermarks).Value.Lookup(name.Topic, name.Partition)
-	return isListed || d.Has(name.Topic, name.Partition)
+// unreadReplicas says where the replicas of a partition are that the given log dirs lack. nodes are the brokers that should have one.
+func (c *Coordinators) unreadReplicas(name logdir.PartitionDir, nodes []int32, given []*logdir.Dir) (holders []int32, mayBeOnOtherDisk bool) {
+	gone := 0
+	for _, node := range nodes {
+		i := slices.IndexFunc(given, func(d *logdir.Dir) bool { return d.Node() == node })
+		if i < 0 {
+			holders = append(holders, node)
+			continue
+		}
+		switch files := c.Store.DirEvidence(given[i]); {
+		case hasOrHasLost(files.Broker.Dirs, name):
+		case !hasAllDisks(files):
+			mayBeOnOtherDisk = true
+		default:
+			gone++
+		}
+	}
+	// A broker whose disks all lack the directory has nothing to add, for example because a repair lets it fetch the log again. But
+	// if no broker has a trace of it, the log is somewhere else.
+	if gone == len(nodes) {
+		return nodes, false
+	}
+	return holders, mayBeOnOtherDisk
+}
+
+// countCopies counts the directories of __transaction_state beside d and the given log dirs, by name. The count for
+// anyCoordinatorLog is their total.
+func (c *Coordinators) countCopies(d *logdir.Dir, given []*logdir.Dir) map[string]int {
+	copies := make(map[string]int)
+	count := func(name logdir.PartitionDir) {
+		if name.Topic == topics.TransactionState.String() {
+			copies[name.String()]++
+			copies[anyCoordinatorLog]++
+		}
+	}
+	for _, t := range c.Store.CoordinatorLogs(d.ClusterID()) {
+		switch around := t.EnclosingLogDir(); {
+		case around != nil && (around == d || slices.Contains(given, around)):
+		case t.Partition != nil:
+			count(t.Partition.ParsedName)
+		default:
+			for _, ref := range t.LogDir.Partitions {
+				count(ref.ParsedName)
+			}
+		}
+	}
+	return copies
 }
 
 // assignment returns the brokers of each partition of __transaction_state in the cluster of a log dir, if any file lists them.
@@ -181,6 +272,8 @@ func (u UnreadCopies) With(other UnreadCopies) UnreadCopies {
 	case u.Log != other.Log:
 		u.Log = anyCoordinatorLog
 	}
+	u.AreCopied = !u.NeedsCopying() && !other.NeedsCopying()
+	u.LogDirs = u.LogDirs || other.LogDirs
 	u.Brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(u.Brokers, other.Brokers))))
 	u.UnknownBrokers = u.UnknownBrokers || other.UnknownBrokers
 	return u

@@ -54,11 +54,25 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 	for _, d := range decisions {
 		d.Transaction.Unread = unread
 		if unread.Any() && !d.Transaction.IsProven() {
-			d.ShortAdvice = "get " + unread.Log + " from " + unread.Holders()
-			d.Advice = "first " + d.ShortAdvice + ", and give it with --from, because it may show how the transaction ended"
+			askForUnread(d, unread)
 		}
 	}
 	return decisions
+}
+
+// askForUnread replaces the advice about a transaction while some logs may still show its outcome.
+func askForUnread(d *decision.Decision, unread survey.UnreadCopies) {
+	switch {
+	case unread.LogDirs:
+		d.ShortAdvice = checkAllLogDirs
+		d.Advice = "first " + d.ShortAdvice + ", because another one may show how the transaction ended"
+	case unread.AreCopied:
+		d.ShortAdvice = "check that your copies of " + unread.Log + " are current"
+		d.Advice = "first " + suggest.ConfirmCopies(unread)
+	default:
+		d.ShortAdvice = "get " + unread.Log + " from " + unread.Holders()
+		d.Advice = "first " + d.ShortAdvice + ", and give it with --from, because it may show how the transaction ended"
+	}
 }
 
 // transactions has the data that all decisions about the transactions of one log share. It is computed once, because

@@ -64,6 +64,8 @@ func (q Partition) UnseenDisk(l *rewrite.Log, lost offsets.Spans) *decision.Deci
 	return d
 }
 
+const checkAllLogDirs = "check all log dirs of the broker"
+
 // offerOtherLogDirs recommends checking all disks of the broker.
 func (q Partition) offerOtherLogDirs(d *decision.Decision, r *survey.Replica) {
 	// A repair refuses to create a directory again that a known disk may have, because the broker doesn't start with two.
@@ -71,7 +73,7 @@ func (q Partition) offerOtherLogDirs(d *decision.Decision, r *survey.Replica) {
 		q.offerLossOnScreen(d, "only if no other log dir or backup has the records, accept their loss")
 	}
 	d.Recommend(advice.ToRestore, q.Commands.WithAllLogDirs())
-	d.ShortAdvice = "check all log dirs of the broker"
+	d.ShortAdvice = checkAllLogDirs
 }
 
 // MayLeadEmpty returns the decision about a replica whose directory and checkpoint entries are gone, and whose
