@@ -64,7 +64,7 @@ func (m *manyFaults) checkRecoveryHasOnlyItsTable() {
 }
 
 func TestSanityCheckNamesWhatHappensNowBeforeALaterRecovery(t *testing.T) {
-	const partitions = 30
+	const partitions = 14 // too many for whole effects, but too few to share an entry
 	s := singleBrokerWith(t, partitions)
 	t.Chdir(s.Root)
 	for i := range partitions {

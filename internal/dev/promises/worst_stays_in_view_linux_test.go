@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -92,7 +94,12 @@ func TestWorstFindingStaysInView(t *testing.T) {
 			view := rowsInView(t, "sanity-check data")
 			requireInView(t, view, "batch-crc-mismatch", "payments.settled.number00-0", "damaged: ", "next: ")
 			requireInView(t, strings.Join(strings.Fields(view), " "), "would delete") // wherever the line breaks
-			if named := strings.Count(view, "0.log"); named < min(topics, 3) || named < topics && !strings.Contains(view, " more ") {
+			faults := strings.Count(view, "0.log")
+			for _, shared := range regexp.MustCompile(`and (\d+) more with this code`).FindAllStringSubmatch(view, -1) {
+				others, _ := strconv.Atoi(shared[1])
+				faults += others
+			}
+			if faults != topics {
 				t.Errorf("%d faults are neither shown nor counted:\n%s", topics, view)
 			}
 		}
