@@ -263,3 +263,22 @@ func TestNarrow(t *testing.T) {
 		})
 	}
 }
+
+func TestPartitionsWithoutLog(t *testing.T) {
+	isNeeded := func(name logdir.PartitionDir) bool { return name.Topic != "unneeded" }
+	withoutLogs := files{"u-0/" + base0 + ".index": someIndex, "unneeded-0/" + base0 + ".index": someIndex}
+	for path, want := range map[string]string{
+		"top":                       "u-0",
+		"top/unneeded-0":            "unneeded-0",
+		"top/t-0":                   "",
+		"top/t-0/" + base0 + ".log": "",
+	} {
+		var names []string
+		for p := range openFixtures(t, checking, path, withoutLogs).PartitionsWithoutLog(isNeeded) {
+			names = append(names, p.ParsedName.String())
+		}
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
+	}
+}

@@ -15,6 +15,17 @@ func TestTheStepAfterMisplacedBatchesNamesNoPathInAnArchive(t *testing.T) {
 	}
 }
 
+func TestWithoutMisplacedBatchesOnlyMissedDataLeadsToAStep(t *testing.T) {
+	for _, archived := range []bool{false, true} {
+		for _, lacksData := range []bool{false, true} {
+			step := Misplacements{}.Next([]string{"data"}, archived, lacksData)
+			if hasStep := step.Instruction != ""; hasStep != lacksData || step.EndsWithStatus() != lacksData {
+				t.Errorf("archived %v, lacks data %v: got %+v", archived, lacksData, step)
+			}
+		}
+	}
+}
+
 func TestEveryDifferenceLeadsToStatusUnlessAMoveIsUnfinished(t *testing.T) {
 	for _, reason := range []string{BelowLogStart, PastLogEnd, Missing} {
 		for _, isFuture := range []bool{false, true} {

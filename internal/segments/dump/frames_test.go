@@ -45,6 +45,16 @@ func TestASearchOrAnExportWithoutSchemasIsIncomplete(t *testing.T) {
 	}
 }
 
+func TestOnlyTheSelectedRecordsOfABatchAreSampled(t *testing.T) {
+	framed, plain := batchtest.KV("k", "\x00\x00\x00\x00\x01\x06abc"), batchtest.KV("k", "v")
+	log := logOf(batchtest.NewBatch(0, 0, framed, plain))
+	for settings, want := range map[string]bool{"kcat": true, "kcat from=1": false, "grep=absent": true, "grep=absent from=1": false} {
+		if got := dumpLog(t, log, "use-schemas "+settings).summaries[0].Decoding; got.LacksSchemas != want {
+			t.Errorf("%s: %+v", settings, got)
+		}
+	}
+}
+
 func TestFramedRecordsAreNoticedAnywhereInALog(t *testing.T) {
 	const plain, framed, otherFrame = `{"a":1}`, "\x00\x00\x00\x00\x07\x06abc", "\x00\x00\x00\x00\x08\x06abc"
 	large := framed + strings.Repeat("v", unitSize)

@@ -50,6 +50,21 @@ func drawnPartition(t *testing.T, drawing string) (dir string) {
 	return dir
 }
 
+func TestWhichDumpsLookAheadForMarkers(t *testing.T) {
+	for settings, want := range map[string]bool{
+		"kcat":              true,
+		"json data":         false,
+		"kcat committed":    false, // it has a filter of its own
+		"kcat uncommitted":  false,
+		"kcat only-damaged": false,
+		"kcat undecodable":  false,
+	} {
+		if got := optionsOf(t, settings).omitsUncommitted(); got != want {
+			t.Errorf("%s: got %v", settings, got)
+		}
+	}
+}
+
 func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 	const epochs = "leader-epoch-checkpoint"
 	remove := func(names ...string) func(string) {
@@ -240,5 +255,13 @@ func TestAnExportOnlyReadsAheadToTheMarkers(t *testing.T) {
 	dir, _ = write(false)
 	if read, without := dumpIn(t, dir, ".", "kcat").read, dumpIn(t, dir, ".", "kcat uncommitted").read; read != without {
 		t.Errorf("an export without transactions reads %d bytes instead of %d", read, without)
+	}
+}
+
+// Compaction keeps the last batch of a producer even if none of its records is left.
+func TestAnExportDoesNotReadAheadForAnEmptyBatch(t *testing.T) {
+	log := logOf(inTransaction(batchtest.EmptyBatch(0, 0, 0)), batchAt(1))
+	if read, without := dumpLog(t, log, "kcat").read, dumpLog(t, log, "kcat uncommitted").read; read != without {
+		t.Errorf("the export reads %d bytes instead of %d", read, without)
 	}
 }

@@ -89,6 +89,24 @@ func TestFaultsWithOneCodeShareAnEntryBeforeAnotherIsLeftOut(t *testing.T) {
 	}
 }
 
+func TestThePartitionsOfLeftOutFaultsAreOnlyNamedIfAllAreKnown(t *testing.T) {
+	first, second := badBatch("a-0/0.log", 0, 5), badBatch("b-0/0.log", 0, 5)
+	list := faults.Group([]*finding.Finding{first, second})
+	for name, c := range map[string]struct {
+		sharing map[*finding.Finding]others
+		want    string
+	}{
+		"no entry is shared":   {nil, "and 2 more errors, in a-0 and b-0; --notes lists all"},
+		"the first is shared":  {map[*finding.Finding]others{first: {faults: 3}}, "and 5 more errors; --notes lists all"},
+		"the second is shared": {map[*finding.Finding]others{second: {faults: 3}}, "and 5 more errors; --notes lists all"},
+	} {
+		layout := Layout{Width: 80, InFullFlag: "--notes", sharing: c.sharing}
+		if got := strings.Join(layout.leftOut(list), "\n"); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestEveryFaultHasAnEntryOrIsCounted(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 35))
 	countedAsMore := regexp.MustCompile(`(\d+) more (?:with|file|error|warning|note|unchecked)`)
