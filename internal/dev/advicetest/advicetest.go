@@ -18,8 +18,8 @@ type Fixture uint8
 // The fixtures.
 const (
 	Zoo     Fixture = iota // TestAdviceOfEachCodeWorks in sanity
-	LogDirs                // TestAdviceForWholeBrokersWorks in cmd
-	Kafka                  // TestRecommendedStepsHelp in cmd
+	LogDirs                // TestAdviceForWholeBrokersWorks in package promises
+	Kafka                  // TestRecommendedStepsHelp in package promises
 )
 
 var (
