@@ -38,6 +38,9 @@ func serves(t *testing.T, k *oracle.Client, logDir string) map[string]oracle.Ser
 func deletionTrial(t *testing.T, k *oracle.Client, logDir string) {
 	deleted := filepath.Join(logDir, "odd-0.0123456789abcdef0123456789abcdef-delete")
 	move(t, filepath.Join(logDir, "odd-0"), deleted)
+	if stdout, _, code := run(t, "status", "--accept-deletion", "odd-0", logDir); code != exitOK {
+		t.Errorf("status doesn't say yes:\n%s", stdout)
+	}
 	up := k.BrokerUp(logDir, oracle.BrokerOpts{Topics: []string{"many"}, Properties: map[string]string{"log.segment.delete.delay.ms": "100", "log.initial.task.delay.ms": "100"}})
 	oracle.Wait(t, "the directory is deleted", func() bool {
 		_, err := os.Stat(deleted)

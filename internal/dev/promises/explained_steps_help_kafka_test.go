@@ -46,7 +46,7 @@ var trials = []struct {
 	}},
 	{"bad snapshot", badSnapshotTrial, []string{"do nothing: the broker deletes"}},
 	{"preallocated", preallocatedTrial, []string{"do nothing if this is the newest segment", "kafsck rebuild-index --only-damaged --in-place DIR"}},
-	{"deletion", deletionTrial, []string{"do nothing, unless you need the data", "if you don't need them, start the broker"}},
+	{"deletion", deletionTrial, []string{"do nothing, unless you need the data", "if you don't need them, run kafsck status with --accept-deletion"}},
 	{"strange directory", strangeDirTrial, []string{"while the broker is stopped, move the file or directory out", "if the directory's id belongs to a topic with another name"}},
 	{"topic id", partitionMetadataTrial, []string{"while the broker is stopped, copy the file from another"}},
 	{"cluster id", metaPropertiesTrial, []string{"while the broker is stopped, copy the values from"}},
