@@ -8,8 +8,7 @@ import (
 
 // Only a check of the files shows whether a checkpoint can go, or what it should contain.
 func TestAMalformedCheckpointIsLeftToStatus(t *testing.T) {
-	c := Cause{Reason: &Reason{Kind: CauseInLogDirs, Code: finding.CheckpointMalformed}}
-	c.File = "/data/log-start-offset-checkpoint"
+	c := Cause{Reason: &Reason{Kind: CauseInLogDirs, Code: finding.CheckpointMalformed}, File: "/data/log-start-offset-checkpoint"}
 	if got := c.Remedies(); got != nil {
 		t.Errorf("got %q", got)
 	}

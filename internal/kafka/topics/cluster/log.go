@@ -50,7 +50,8 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		p.flushGap()
 		p.findings.Report(f)
 	}
-	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.reach, Visitor: topiclog.Visitor{
+	reader := topiclog.Reader{
+		Topic: topics.ClusterMetadata, Last: p.reach,
 		File: func(e logdir.Entry) { p.log, p.readTo = e, 0 }, Batch: p.batch,
 		Findings: p.findings.Via(func(f finding.Finding) {
 			if f.Code == finding.MetadataGap { // the replay finds gaps itself, because it knows which checkpoints are intact
@@ -74,7 +75,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 			p.state.record(p.log.Path, r)
 		},
 		Control: p.control,
-	}}
+	}
 	if p.startupOnly { // like a starting node, skip the batches that the checkpoint covers
 		reader.From = p.from
 	}
