@@ -134,26 +134,6 @@ func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) ad
 	return commands.Apply(instruction, flags.With(transactions.answerFlags()...)...)
 }
 
-// IfPeerIsGone returns the one command that accepts the losses about which a question, which may be nil, asks. It is the zero Step
-// unless a single broker is unread: several are rarely all gone for good, and usually just run.
-func (plan *Plan) IfPeerIsGone(question *advice.Question) advice.Step {
-	var flags advice.Command
-	var peers []int32
-	var cautions strings.Builder
-	for _, d := range plan.Decisions {
-		if d.IfPeersAreGone != nil && d.IsAskedBy(question) {
-			flags = append(flags, d.IfPeersAreGone...)
-			peers = append(peers, d.Peers...)
-			cautions.WriteString(d.SurplusCaution)
-		}
-	}
-	if peers = slices.Compact(slices.Sorted(slices.Values(peers))); len(peers) != 1 {
-		return advice.Step{}
-	}
-	instruction := "only if the files of " + survey.Brokers(peers) + " are gone for good, and no backup has the records, accept their loss"
-	return plan.full.WithRoom(plan.Commands().Apply(instruction+cautions.String(), flags...))
-}
-
 // hasOtherWork reports whether there is real damage: the check found a problem that startup doesn't repair without
 // a loss, and the plan either has steps, or leaves an error or a loss behind.
 func hasOtherWork(report *facts.Report, work planned.Work) bool {

@@ -210,16 +210,3 @@ func TestNoAbortIsRecommendedWhileALogDirIsUnread(t *testing.T) {
 	o := withCoordinator(crashed(ledByNobody("u", "1"))).plan()
 	repairtest.Mentions(t, o.AnswerAtLostEnds().Line(), "--abort t-0:1", true)
 }
-
-func TestAKnownPeerMayBeGoneForGood(t *testing.T) {
-	o := kraft(t, "ab|c", "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0", "1").plan()
-	step := o.IfPeerIsGone(o.Question())
-	o.runs(step, giveUp).recommends("")
-	repairtest.Mentions(t, step.Instruction, "only if the files of broker 2 are gone for good", true)
-
-	o = kraft(t, "ab|c", "ab|c", "ab|c").zero(0, 0).only("0").plan() // the ordinary failure of one broker
-	o.runs(o.IfPeerIsGone(o.Question()), "")
-
-	o = zooKeeper(t, "ab|c").zero(0, 0).plan() // its question has a case for an only broker
-	o.runs(o.IfPeerIsGone(o.Question()), "")
-}

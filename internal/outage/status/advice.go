@@ -28,8 +28,6 @@ type Advice struct {
 	// Question replaces the Step, unless it is nil. LastResorts are for when its answer doesn't help.
 	Question    *advice.Question
 	LastResorts []decision.Group
-	// IfPeerIsGone stands for the LastResorts on a screen that leaves those out. It may be the zero Step.
-	IfPeerIsGone advice.Step
 	// LogStarts are the records that a choice in Step hides. WithoutList replaces Step on a screen that has no room for them.
 	LogStarts   []decision.SuggestedStart
 	WithoutList advice.Step
@@ -104,13 +102,11 @@ func (s *Report) Advice(commands Commands) Advice {
 		Step:        s.NextStep(),
 		Question:    s.Question,
 		LastResorts: s.LastResorts,
-
-		IfPeerIsGone: s.ifPeerIsGone,
-		Reason:       s.reasonBesideTable(),
-		FixesAnswer:  s.AdviceFixesReason(),
-		Costs:        s.Costs,
-		GivesUp:      lost,
-		KeepRunning:  s.keepRunning(),
+		Reason:      s.reasonBesideTable(),
+		FixesAnswer: s.AdviceFixesReason(),
+		Costs:       s.Costs,
+		GivesUp:     lost,
+		KeepRunning: s.keepRunning(),
 	}
 	if a.isPlainRepair() {
 		a.LeavesMissing = missing

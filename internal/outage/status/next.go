@@ -62,7 +62,6 @@ func (a adviser) advise() {
 	// the original advice, so it runs earlier. First is embedded in the report, so this sets a.report.Next.
 	a.report.First = a.HeedDisks(first, a.report.Problems)
 	a.report.LastResorts = a.LastResorts(a.report.Question)
-	a.report.ifPeerIsGone = a.IfPeerIsGone(a.report.Question)
 	a.advisePreconditions()
 	a.offerOptionalRebuild()
 	a.offerToLetDelete()

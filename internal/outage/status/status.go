@@ -36,8 +36,6 @@ type Report struct {
 	Costs repair.Costs
 	// LastResorts are the decisions that have choices left if the answer to the Question doesn't resolve them.
 	LastResorts []decision.Group
-	// ifPeerIsGone is the one among them that accepts the loss, for all partitions at once.
-	ifPeerIsGone advice.Step
 	// CatchUp is the repair that copies the missing records to lagging replicas, so that the brokers can be
 	// started in any order.
 	CatchUp advice.Step

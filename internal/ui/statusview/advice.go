@@ -42,9 +42,6 @@ func (v statusView) addAdvice(l *layout) {
 	if omitsCases {
 		l.omittedChoices = ui.OmittedCases(question)
 	}
-	if !v.All {
-		question = v.p.WithLastCase(*question, v.next.IfPeerIsGone, v.questionForm)
-	}
 	l.choices = v.p.LayOutQuestion(question)
 	l.hint = v.hintAboutAborts(question.OnlyBroker)
 	if v.All {

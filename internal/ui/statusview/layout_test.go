@@ -55,18 +55,6 @@ func TestTheAdviceAndTheEmptyLinesGoBeforeARowWithALoss(t *testing.T) {
 	}
 }
 
-func TestTheLossIsAChoiceIfThereIsRoom(t *testing.T) {
-	ask := advice.Do("save the leaders", advice.Run("ask"))
-	question := &advice.Question{If: "brokers run", Ask: ask, Then: advice.Repair([]string{"data"}), OnlyLeaders: true}
-	loss := advice.Repair([]string{"data"}, advice.Run().Flag("--accept-loss", "orders-0")...).WithInstruction("only if broker 2 is gone, accept the loss")
-	for partitions := 1; partitions < 30; partitions++ {
-		screen := screenWithLosses(partitions, status.Advice{Step: ask, Question: question, IfPeerIsGone: loss})
-		if strings.Count(screen, "\n") >= 23 || partitions == 1 && !strings.Contains(screen, "--accept-loss") {
-			t.Errorf("%d partitions:\n%s", partitions, screen)
-		}
-	}
-}
-
 func TestAnUnverifiedFindingIsToldExactlyOnce(t *testing.T) {
 	v := statusView{Screen: &status.Screen{Unverified: []status.FindingObject{
 		{Code: finding.DiskFull, Message: "the answer names it", IsNamed: true},

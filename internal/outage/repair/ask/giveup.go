@@ -52,19 +52,16 @@ func (q Partition) recommendLoss(d *decision.Decision, reason string) {
 	}
 }
 
-// offerLossUnlessLed adds the choice for a partition whose leader is unknown. It also becomes a case of the question who leads.
+// offerLossUnlessLed adds the choice for a partition whose leader is unknown. If no file shows that there are other brokers, it
+// becomes a case of the question who leads.
 func (q Partition) offerLossUnlessLed(d *decision.Decision) {
 	q.offerLoss(d, "only if no other broker leads, and no replica or backup has the records, accept their loss")
-	if q.remote().NeedsConsent() { // such a loss keeps its own command, which has the caution
-		return
-	}
-	d.SurplusCaution = q.surplusCaution()
-	if mayBeOnlyBroker := q.Seen.Assigned == nil; mayBeOnlyBroker {
+	// A loss that may cost remote records keeps its own command, which has the caution.
+	if mayBeOnlyBroker := q.Seen.Assigned == nil; mayBeOnlyBroker && !q.remote().NeedsConsent() {
 		d.Choices[len(d.Choices)-1].InQuestion = true
 		d.IfOnlyBroker = q.acceptFlags()
+		d.SurplusCaution = q.surplusCaution()
 		d.DiskCaution = q.diskCaution()
-	} else if unread := q.Seen.UnreadCopies(); unread.OnOtherBrokers() && !unread.LogDirs {
-		d.IfPeersAreGone, d.Peers = q.acceptFlags(), unread.Brokers
 	}
 }
 

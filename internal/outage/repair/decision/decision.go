@@ -98,9 +98,6 @@ type Decision struct {
 	FollowUps []*Decision
 	// IfOnlyBroker are the flags that accept the loss, if no file shows whether the cluster has other brokers.
 	IfOnlyBroker advice.Command
-	// IfPeersAreGone are those flags if the files name the Peers, whose replicas weren't read.
-	IfPeersAreGone advice.Command
-	Peers          []int32
 	// SurplusCaution is a sentence, with the full stop before it, about the intact records that AnswerFlags or IfOnlyBroker
 	// remove, or "". A command that combines several answers must repeat it.
 	SurplusCaution string
