@@ -50,6 +50,12 @@ func drawnPartition(t *testing.T, drawing string) (dir string) {
 	return dir
 }
 
+// placeInLogDir makes a log dir of the directory around a partition.
+func placeInLogDir(t *testing.T, partition string) {
+	t.Helper()
+	must(t, os.WriteFile(filepath.Join(partition, "..", "recovery-point-offset-checkpoint"), []byte("0\n1\nt 0 0\n"), 0o600))
+}
+
 func TestWhichDumpsLookAheadForMarkers(t *testing.T) {
 	for settings, want := range map[string]bool{
 		"kcat":              true,
@@ -83,9 +89,7 @@ func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 	}
 	purge := func(dir string) { must(t, os.WriteFile(fileIn(dir, logStarts), []byte("0\n1\nt 0 4\n"), 0o600)) }
 	preallocate := func(dir string) { must(t, os.Truncate(fileIn(dir, "0.index"), 800)) }
-	addCheckpoint := func(dir string) {
-		must(t, os.WriteFile(filepath.Join(dir, "..", "recovery-point-offset-checkpoint"), []byte("0\n1\nt 0 0\n"), 0o600))
-	}
+	addCheckpoint := func(dir string) { placeInLogDir(t, dir) }
 	lastSnapshot := batchtest.FileName(4, ".snapshot")
 	second := []string{batchtest.FileName(3, ".snapshot")} // the files that came with the segment at offset 2
 	for _, extension := range []string{".log", ".index", ".timeindex", ".snapshot"} {
@@ -99,22 +103,23 @@ func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 		counts         Transactions
 	}{
 		{"two producers", "AB'|-+'c", nil, ".", "", "1 4", Transactions{Aborted: 1}},
-		{"a hanging transaction", "AB'+'c", nil, ".", "", "1 3", Transactions{Open: 1}},
+		{"a hanging transaction", "AB'+'c", addCheckpoint, ".", "", "1 3", Transactions{Open: 1}},
 		{"the marker is in the next file", "AB'|-+'c", nil, "0.log", "", "1", Transactions{Aborted: 1}},
 		{"only selected records count", "AB-c", nil, ".", "grep=1|3", "3", Transactions{Aborted: 1}},
 		{"a limit", "A-bcD-", nil, ".", "limit=1", "2", Transactions{Aborted: 1}},
 		{"the tail", "aB-cD-", nil, ".", "tail=1", "3", Transactions{Aborted: 1}},
 		{"everything", "A-bC", nil, ".", "uncommitted", "0 2 3", Transactions{}},
 		{"as a consumer", "aBc", nil, ".", "committed", "0", Transactions{}},
-		{"copied logs", "A-bC", remove(epochs), ".", "", "2 3?", Transactions{Aborted: 1, Unknown: 1}},
+		{"logs that were copied into a log dir", "A-bC", func(dir string) { addCheckpoint(dir); remove(epochs)(dir) }, ".", "", "2 3?", Transactions{Aborted: 1, Unknown: 1}},
 		{"a copy of the first segment", "aB|+", remove(second...), ".", "", "0 1?", Transactions{Unknown: 1}},
 		{"the same with the next index", "aB|+", remove(second[:2]...), ".", "", "0 1?", Transactions{Unknown: 1}},
-		{"a copy without a sign of its end", "abcD", remove(lastSnapshot), ".", "", "0 1 2 3?", Transactions{Unknown: 1}},
-		{"a copy from a running broker", "abcD", func(dir string) { preallocate(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2", Transactions{Open: 1}},
+		{"the same with the snapshot of the roll", "aB|+", remove(second[:4]...), ".", "", "0 1?", Transactions{Unknown: 1}},
+		{"a copy from a stopped broker", "abcD", nil, ".", "", "0 1 2 3?", Transactions{Unknown: 1}},
+		{"a copy from a running broker", "abcD", func(dir string) { preallocate(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2 3?", Transactions{Unknown: 1}},
 		{"in its log dir", "abcD", func(dir string) { addCheckpoint(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2", Transactions{Open: 1}},
 		{"a renamed log", "A-B+C|+", rename, "copy.log", "", "2 4?", Transactions{Aborted: 1, Unknown: 1}},
-		{"the last segment is gone", "aB|c+", remove(batchtest.FileName(2, ".log")), ".", "", "0 1?", Transactions{Unknown: 1}},
-		{"the last marker is damaged", "abC+", func(dir string) { damageEnd(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2?", Transactions{Unknown: 1}},
+		{"the last segment is gone", "aB|c+", func(dir string) { addCheckpoint(dir); remove(batchtest.FileName(2, ".log"))(dir) }, ".", "", "0 1?", Transactions{Unknown: 1}},
+		{"the last marker is damaged", "abC+", func(dir string) { addCheckpoint(dir); damageEnd(dir); remove(lastSnapshot)(dir) }, ".", "", "0 1 2?", Transactions{Unknown: 1}},
 		{"a damaged batch", "abcD", damageEnd, ".", "to=2", "0 1 2", Transactions{}},
 		{"deleted records", "A-B+", purge, ".", "", "2", Transactions{Aborted: 1}},
 	} {
@@ -132,7 +137,7 @@ func TestNamedCompressedLogsShareTheirMarkers(t *testing.T) {
 	for names, want := range map[string]string{
 		"0.log.gz 1.log.gz 3.log.gz":       "2 4?",
 		"3.log.gz 1.log.gz 0.log.gz":       "4? 2",
-		"0.log.gz 1.log.gz 3.log":          "2",
+		"0.log.gz 1.log.gz 3.log":          "2 4?",
 		"0.log.gz 0.log.gz 1.log.gz":       "2?",
 		"0.log.gz":                         "0?",
 		"0.log.gz 3.log.gz":                "0? 4?", // the commit at offset 3 belongs to a later transaction
@@ -191,6 +196,7 @@ func TestAnExportOfAnyHistory(t *testing.T) {
 			lacks := []string{"nothing", ".txnindex", ".index"}[random.IntN(3)]
 			maps.DeleteFunc(files, func(name string, _ []byte) bool { return filepath.Ext(name) == lacks })
 			must(t, os.Mkdir(dir, 0o700))
+			placeInLogDir(t, dir)
 			for name, data := range files {
 				must(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/diagnosis/check/intact"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -53,8 +54,8 @@ func (l *Lookahead) Close() error {
 	return l.err
 }
 
-// Status returns the status of a transactional data batch in a file. A transaction only counts as open if the files
-// reach the end of the partition. Otherwise its status is unknown, as it is for a damaged or misplaced batch.
+// Status returns the status of a transactional data batch in a file. A transaction only counts as open in a broker's
+// log dir. Otherwise its status is unknown, as it is for a damaged or misplaced batch.
 func (l *Lookahead) Status(file *logdir.Entry, b *recordbatch.Batch) isolation.Status {
 	if file.Path != l.path {
 		l.chooseSource(file)
@@ -169,10 +170,19 @@ func (r *pausedReplay) run(ctx context.Context, job *Job, pause func(struct{}) b
 	})
 	if err == nil && p.sawLogEnd && r.consumer.Undecided() > 0 {
 		tail := p.tail()
-		r.hasSeenPartitionEnd = !tail.damaged && reachesPartitionEnd(replica.partition, tail.First) &&
+		r.hasSeenPartitionEnd = !tail.damaged && isInLogDir(replica.partition) &&
 			job.lacking(replica, tail.Span, tail.ended) == nil
 	}
 	return err
+}
+
+// isInLogDir reports whether p, which may be nil, is a partition that a broker has written in place, so that no later log can follow
+// its last one. A copy never shows that: without its active segment, it has the same files as after a clean shutdown.
+func isInLogDir(p *logdir.Partition) bool {
+	if p == nil || len(p.Segments) == 0 || p.LeaderEpochs == nil { // a broker creates that file before the first record
+		return false
+	}
+	return !situation.Of(p).InCopy()
 }
 
 // readUntilDecided returns the status of a batch after its transaction has ended, or else at the end of the log.
