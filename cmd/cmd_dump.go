@@ -41,9 +41,12 @@ record instead.
 The format string may contain \n, \r, \t and \xXX. Keys and values are written
 as raw bytes, unless the output is a terminal.
 
--J prints only the records, each as a JSON object like those of kcat -J, and
-leaves out those of aborted and open transactions. Bytes that aren't UTF-8 are
-in base64, and a decoded key or value is a JSON value.
+-J prints only the records, each as a JSON object like those of kcat -J. Bytes
+that aren't UTF-8 are in base64, and a decoded key or value is a JSON value.
+
+-J and format strings leave out the records of aborted and open transactions,
+unless you add --committed=false. Other formats include those records. If you
+select records, a mark or a note points them out.
 
 The records of a damaged batch are printed too, followed by a warning that they
 may be wrong. To leave them out, add --skip-damaged.
@@ -55,10 +58,12 @@ any damage. It exits with 1 if the record may be remote or in an absent segment.
 To search the logs, use --key, --value, --header or --only-undecodable, or use
 --grep to search keys, values and headers at once. Only the records that match
 all of these flags are printed, with their batches and files. A pattern may
-match either the raw bytes or the printed text, and -i makes it ignore case.
-When you search a directory or select a range in it, .deleted files are skipped.
-If no record matches, the exit code is still 0. It is 1 if a search or an export
-couldn't completely decode a record that should have a schema.
+match either the raw bytes or the decoded text, and -i makes it ignore case. A
+search always decodes Kafka's internal topics, but -J and format strings only
+print them decoded with --decode auto. When you search a directory or select a
+range in it, .deleted files are skipped. If no record matches, the exit code is
+still 0. It is 1 if a search or an export couldn't completely decode a record
+that should have a schema.
 
 To decode Avro, Protobuf or JSON records, tell --schemas where the schemas of
 your Schema Registry are: in the partition directory of the registry's topic, in
@@ -117,7 +122,7 @@ set. Repeat the flag for each version of the schema, newest first.`,
 			if !isKafkasCommandLine || o.Format != dump.Text || o.AsksForRecords() { // Kafka's tool has neither formats nor filters
 				dumpview.NoteDeleted(p, files)
 			}
-			dumpview.NoteTransactions(p, dump.TransactionsIn(files))
+			dumpview.NoteTransactions(p, &o.Options, dump.TransactionsIn(files))
 			if o.SkipDamaged {
 				dumpview.NoteSkipped(p, "--skip-damaged", files)
 			} else if o.IsRedacted() {

@@ -61,7 +61,7 @@ func (o *dumpFlags) declare(f *flagSet) {
 		f.bool(&o.internal[i], d.flag, "decode records of "+d.topic.String())
 	}
 
-	f.choice(&o.decode, "decode", "`WHEN` to decode records: auto prints keys and values, and decodes Kafka's internal topics and topics with schemas; never turns decoding off. Without this flag, JSON output decodes only the internal topics", "auto", "never")
+	f.choice(&o.decode, "decode", "`WHEN` to decode records: auto prints keys and values, and decodes Kafka's internal topics and topics with schemas; never turns decoding off. Without this flag, searches, tables and -f json decode only the internal topics", "auto", "never")
 	f.paths(&o.Schemas, "schemas", "decode records with a registry's schemas at `PATH`; may be repeated", "json")
 	f.paths(&o.ValueSchema.Paths, "value-schema", "decode values with the Avro or Protobuf schema at `PATH`; repeat it for each version", schemaExtensions...)
 	f.name(&o.ValueSchema.Type, "value-type", "the `NAME` of the values' record or message, if the schema has several")
@@ -80,7 +80,7 @@ func (o *dumpFlags) declare(f *flagSet) {
 	f.list(&o.Headers, "header", "only records with a matching header: `NAME=REGEXP`, or just NAME", "regexp", unsplit, withoutNote(dump.ParseHeader))
 	f.regexp(&o.Grep, "grep", "search keys, values and header values for `REGEXP`")
 	f.bool(&o.ignoresCase, "ignore-case,i", "ignore case in all patterns")
-	f.bool(&o.Committed, "committed", "only the records that a read_committed consumer gets; --committed=false makes -J print aborted and open transactions too")
+	f.bool(&o.Committed, "committed", "only the records that a read_committed consumer gets; --committed=false makes -J and format strings print aborted and open transactions too")
 	f.bool(&o.OnlyUndecodable, "only-undecodable", "only records that a consumer can't decode; a value without a schema counts as undecodable")
 	f.bool(&o.OnlyDamaged, "only-damaged", "only damaged batches; decodes all records to find them")
 	f.bool(&o.SkipDamaged, "skip-damaged", "leave out the records that may be wrong, because their batch is damaged")
@@ -203,8 +203,8 @@ func (o *dumpFlags) deriveOptions(r *request) {
 	o.UseSchemas = o.decode == "auto"
 	o.PrintData = o.PrintData || r.changed("key-decoder-class") || r.changed("value-decoder-class")
 	o.AddImplied()
-	decodesByDefault := o.decode == "" && o.Format == dump.JSON
-	o.DecodeAuto = o.DecodesWithSchemas() || decodesByDefault
+	o.DecodeAuto = o.DecodesWithSchemas() || o.decode == "" && o.DecodesByDefault()
+	o.SearchDecoded = o.decode != "never" && o.HasPattern()
 	o.Configure(&r.Options)
 }
 

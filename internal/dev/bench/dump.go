@@ -24,9 +24,11 @@ var dumps = []struct {
 	{"1 GB", input{"plain", 1e9}, "dump --tail 10 PART", "", "read < 10 MB"},
 	{"1 GB", input{"plain", 1e9}, "dump -f json --print-data-log LOG", earlier, ""},
 	{"1 GB", input{"plain", 1e9}, "dump -J LOG", "dump -f json --print-data-log LOG", "ratio ≤ 1.1"},
-	{"300 MB in transactions", input{"batched-transactions", 3e8}, "dump -J PART", "dump -J --committed=false PART", "ratio ≤ 1.5"},
+	{"300 MB in transactions", input{"batched-transactions", 3e8}, "dump -J PART", "dump -f json --print-data-log PART", "ratio ≤ 1.5"},
+	{"300 MB in transactions", input{"batched-transactions", 3e8}, `dump -f %o:%k:%s\n PART`, "dump -J PART", "ratio ≤ 1"},
+	{"300 MB in transactions", input{"batched-transactions", 3e8}, "dump --grep absent PART", "dump PART", ""},
 	{"300 MB in transactions", input{"batched-transactions", 3e8}, "dump -J --tail 10 PART", "", "read < 10 MB"},
-	{"500,000 transactions", input{"transactions", 5e5}, "dump -J PART", "dump -J --committed=false PART", "ratio ≤ 1.5"},
+	{"500,000 transactions", input{"transactions", 5e5}, "dump -J PART", "dump -f json --print-data-log PART", "ratio ≤ 1.5"},
 	{"2,000 tiny segments", input{"tiny-segments", 2000}, "dump --committed PART", "", ""},
 }
 

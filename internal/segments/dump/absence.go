@@ -37,7 +37,7 @@ func (o *Options) AbsenceIn(inputs *store.Store, files []Summary) Absence {
 		return NoLog
 	case slices.ContainsFunc(files, func(s Summary) bool { return s.hidesControl }):
 		return ControlRecord
-	case TransactionsIn(files).Omitted() > 0:
+	case TransactionsIn(files).Uncommitted() > 0:
 		return NotCommitted
 	case o.filtersByContent(), o.byTime(), o.HasProducerID, o.OnlyDamaged, o.MaxBytes >= 0:
 		return NoMatch

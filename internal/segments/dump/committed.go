@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/internal/segments/salvage"
 )
 
@@ -28,7 +29,11 @@ func (r *run) loadConsumer(v *logdir.View) error {
 		r.sink.out.Note("note: %s: %s", v.Path, note)
 	}
 	if c.Last < r.ToOffset {
-		r.sink.out.Note("note: %s: a consumer stops at offset %d, where a transaction is open. To see that transaction, run kafsck transactions", v.Path, max(c.First, v.FirstBase(), c.Last+1))
+		reason := "where a transaction is open"
+		if situation.Of(v.Partition).InCopy() { // a later segment may have the marker
+			reason = "because this copy has no marker for the transaction there"
+		}
+		r.sink.out.Note("note: %s: a consumer stops at offset %d, %s. To see that transaction, run kafsck transactions", v.Path, max(c.First, v.FirstBase(), c.Last+1), reason)
 	}
 	if max(v.FirstBase(), r.FromOffset) < c.First {
 		r.hiddenDeleted = append(r.hiddenDeleted, DeletedPartition{Path: v.Path, Below: c.First})
@@ -43,8 +48,8 @@ func (r *run) loadConsumer(v *logdir.View) error {
 func (r *run) reportUnknownOutcomes() {
 	for _, path := range slices.Sorted(maps.Keys(r.sink.unverified)) {
 		message := salvage.UnknownOutcomeError{Records: r.sink.unverified[path]}.Error()
-		if r.Format == Formatted || r.Format == Table { // these formats can't mark them
-			message += ". To see which records, use --format json"
+		if r.Format == Formatted { // it has no place for a mark
+			message += ". To see which records, use -f table"
 		}
 		r.reportOmissions(store.Omission{Reason: store.OutcomeUnknown, Path: path, Message: message})
 	}

@@ -12,8 +12,9 @@ import (
 
 // decoding says what the keys and values of a file mean.
 type decoding struct {
-	topic    topics.Topic // the internal topic of Kafka whose format the records have, or None
-	ownTopic bool         // the file belongs to that topic, so a record that doesn't decode is damage
+	topic     topics.Topic // the internal topic of Kafka whose format the records have, or None
+	ownTopic  bool         // the file belongs to that topic, so a record that doesn't decode is damage
+	printsRaw bool         // the records are only decoded for the patterns of a search
 
 	schemas schemas.Sources // the schemas for a topic that isn't internal; may be empty
 	name    string          // the name of that topic
@@ -45,8 +46,9 @@ func (r *run) decodingOf(e *logdir.Entry) (d decoding, err error) {
 	}
 	byDirectory := internalTopicOf(e)
 	d.topic = r.Decode // the format that the user has named, if any
-	if d.topic == topics.None && r.DecodeAuto {
+	if d.topic == topics.None && (r.DecodeAuto || r.SearchDecoded) {
 		d.topic = byDirectory
+		d.printsRaw = !r.DecodeAuto && byDirectory != topics.None
 	}
 	d.ownTopic = d.topic == byDirectory
 	if wrongDecoder := d.topic != topics.None && byDirectory != topics.None && !d.ownTopic; wrongDecoder {
@@ -136,15 +138,17 @@ func (w *renderer) decodeValue(r *recordbatch.Record, d decoded) decoded {
 
 // printable returns what may be printed of d. A ValueFormat such as redacted hides the decoded
 // contents, and keeps only the errors that --only-undecodable asks for.
-func (o *Options) printable(d decoded) decoded {
+func (w *renderer) printable(d decoded) decoded {
 	switch {
+	case w.printsRaw:
+		return decoded{}
 	case d.schema != nil && d.schema.HasNoSchema(): // a doubt is only counted
 		return decoded{}
-	case o.ValueFormat == ValueDecoded:
+	case w.ValueFormat == ValueDecoded:
 		return d
-	case d.schema == nil || !o.OnlyUndecodable:
+	case d.schema == nil || !w.OnlyUndecodable:
 		return decoded{}
-	case o.IsRedacted():
+	case w.IsRedacted():
 		d.schema.Redact() // the reason in an error could reveal the contents too
 	}
 	d.schema.Key.JSON, d.schema.Value.JSON = nil, nil

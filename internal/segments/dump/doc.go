@@ -18,5 +18,5 @@
 // The "sides" of a record are its key and its value. A side is "undecoded" if kafsck has only its raw bytes, although it
 // should have a schema or the format of an internal topic, or looks as if it had a schema.
 //
-// The "envelope" of a record is the JSON object that kcat -J prints for it.
+// The "envelope" of a record is the JSON object that kcat -J prints for it. An "export" prints envelopes or a format string.
 package dump

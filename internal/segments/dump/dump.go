@@ -50,7 +50,7 @@ type run struct {
 	consumerOf    *logdir.Partition         // with Committed: the listing that the next two fields describe
 	served        map[string]bool           // the names of the logs that a broker serves in that partition
 	consumer      *consumer                 // what a read_committed consumer gets from that partition
-	lookahead     *salvage.Lookahead        // if the dump omits uncommitted records: for the current view
+	lookahead     *salvage.Lookahead        // if the dump needs the outcomes of transactions: for the current view
 	hiddenDeleted []DeletedPartition        // with Committed: the partitions in which some of the wanted offsets are deleted
 	servedInDir   map[string]bool           // the served logs of the directory that is being dumped; nil for a named file
 	obsolete      []string                  // deleted or replaced files and directories that were skipped
@@ -95,16 +95,23 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 	r.stopLookahead()
 	r.reportMissingPartitions()
 	r.sink.flushRows()
-	searchedInVain := r.filtersByContent() && r.sink.matches == 0
-	printedNothing := len(r.summaries) == 0 || searchedInVain
-	if !r.sink.failed || !printedNothing { // otherwise the note would only distract from the error
+	if r.mentionsObsolete() {
 		r.noteObsolete()
 	}
 	r.reportUnknownOutcomes()
 	if r.explainsEmptyOutput() && r.sink.matches == 0 && !r.sink.failed && !r.sink.isIncomplete && r.stopReason() == nil {
-		out.Note("no record matches%s", r.whyNothingIsCommitted())
+		r.noteNoMatch()
 	}
 	return r.summaries, r.stopReason()
+}
+
+// noteNoMatch explains an empty output. If an export has omitted the matches, the note about transactions counts them.
+func (r *run) noteNoMatch() {
+	if TransactionsIn(r.summaries).Uncommitted() > 0 {
+		r.sink.out.Note("only records of aborted or open transactions match")
+		return
+	}
+	r.sink.out.Note("no record matches%s", r.whyNothingIsCommitted())
 }
 
 // explainsEmptyOutput reports whether the dump must say so if no record matches. Without that note, the output of a

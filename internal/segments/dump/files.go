@@ -64,6 +64,15 @@ func isObsolete(v *logdir.View, e *logdir.Entry) bool {
 	})
 }
 
+// mentionsObsolete reports whether the user needs noteObsolete. It would only distract from a record that a search has
+// found, or from an error that has left the output empty.
+func (r *run) mentionsObsolete() bool {
+	if isSearch := r.filtersByContent() || r.OneRecord; isSearch {
+		return r.sink.matches == 0 && !r.sink.failed
+	}
+	return len(r.summaries) > 0 || !r.sink.failed
+}
+
 // noteObsolete says which deleted or replaced files and directories the dump has skipped.
 func (r *run) noteObsolete() {
 	if len(r.obsolete) == 0 {

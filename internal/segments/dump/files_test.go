@@ -51,7 +51,8 @@ func TestSelectionsLeaveOutObsoleteCopies(t *testing.T) {
 			if strings.Count(r.String(), "payload: served") != 1 || strings.Contains(r.String(), "payload: old") {
 				t.Errorf("%s in %v:\n%s", name, c.files, r)
 			}
-			if notes := string(r.messages); !strings.Contains(notes, c.leftOut) || c.leftOut == "" && notes != "" {
+			needsNote := c.leftOut != "" && !o.HasPattern() // a search has found its record
+			if notes := string(r.messages); needsNote && !strings.Contains(notes, c.leftOut) || !needsNote && notes != "" {
 				t.Errorf("%s in %v: the notes are %q", name, c.files, notes)
 			}
 		}

@@ -26,7 +26,7 @@ func optionsOf(t *testing.T, settings string) *Options {
 		"data": &o.PrintData, "deep": &o.Deep, "terminal": &o.Terminal, "no-metadata": &o.SkipRecordMetadata,
 		"verify-index": &o.VerifyIndexOnly, "index-sanity": &o.IndexSanityCheck, "only-damaged": &o.OnlyDamaged,
 		"auto": &o.DecodeAuto, "use-schemas": &o.UseSchemas, "undecodable": &o.OnlyUndecodable, "committed": &o.Committed,
-		"uncommitted": &o.Uncommitted, "skip-damaged": &o.SkipDamaged,
+		"uncommitted": &o.Uncommitted, "skip-damaged": &o.SkipDamaged, "search-decoded": &o.SearchDecoded,
 	}
 	numbers := map[string]*int64{
 		"from": &o.FromOffset, "to": &o.ToOffset, "since": &o.FromTime, "until": &o.ToTime,

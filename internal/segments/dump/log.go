@@ -8,10 +8,10 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kafsck/kafsck/internal/base/stream/budget"
 	"github.com/kafsck/kafsck/internal/base/stream/ordered"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/internal/segments/salvage"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -39,8 +39,9 @@ type logDump struct {
 	consumer *consumer  // with --committed, it knows what a read_committed consumer gets; otherwise nil
 	start    *tailStart // where the last records that --tail asks for begin, if within this log; otherwise nil
 
-	entry     *logdir.Entry
-	lookahead *salvage.Lookahead // nil unless the dump omits uncommitted records
+	entry          *logdir.Entry
+	lookahead      *salvage.Lookahead // nil unless the dump needs the outcomes of transactions
+	lookaheadGuard lookaheadGuard
 
 	// checkedTopic is the internal topic whose keys and values are checked although they aren't printed decoded, or None.
 	checkedTopic topics.Topic
@@ -127,9 +128,7 @@ type work struct {
 type sharedChunk struct {
 	chunk  *recordbatch.Chunk
 	faults map[int]fault // by the index of the batch in chunk.Items
-	// statuses has that index too. It is nil unless the dump has asked about a transaction in the chunk.
-	statuses []isolation.Status
-	users    atomic.Int32
+	users  atomic.Int32
 }
 
 func (s *sharedChunk) release() {
@@ -254,6 +253,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 		renderers[worker].decoder.Within(ctx)
 		renderers[worker].inspector.Within(ctx)
 		renderers[worker].checker.Decoder.Within(ctx)
+		renderers[worker].share = budget.Of(ctx)
 		renderers[worker].render(d, w, emit)
 	}, (*rendered).release)
 	for result, err := range results {
@@ -309,7 +309,6 @@ func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq
 				return
 			}
 			w := &sharedChunk{chunk: chunk, faults: d.damage.inChunk(chunk)}
-			w.statuses = d.statusesIn(w)
 			isLast := w.isAfter(d.ToOffset) // ask now, because d.units releases the chunk
 			if !d.units(w, yield) || isLast {
 				return

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -90,7 +91,8 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 			`,"offset":`, `,"timestamp":`, `,"sequence":`, `,"keySize":`, `,"valueSize":`, `,"key":`)
 	}
 	dst = w.object.append(dst, b.Position, r.Offset, r.Timestamp, int64(r.Sequence), int64(r.KeySize()), int64(r.ValueSize()))
-	if w.plainJSON && d == (decoded{}) { // keys and values are printed as they are, without further fields
+	isCommitted := w.status == isolation.StatusCommitted
+	if w.plainJSON && isCommitted && d == (decoded{}) { // keys and values are printed as they are, without further fields
 		if with, ok := appendTextContents(dst, r); ok {
 			return with
 		}
@@ -107,7 +109,7 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 	} else if d.schema != nil {
 		dst = d.schema.AppendJSON(append(dst, `,"decoded":`...))
 	}
-	if w.consumer != nil && !w.markerMayBeLost { // only a dump of committed records has this field
+	if w.consumer != nil && isCommitted { // only a dump of committed records has this field
 		dst = append(dst, `,"aborted":false`...)
 	}
 	return w.endObject(dst, r)
@@ -116,9 +118,7 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 // endObject ends the object of a record, with the marks for one that a consumer may not get.
 func (w *recordWriter) endObject(dst []byte, r *recordbatch.Record) []byte {
 	dst = w.deleted.appendMark(dst, r.Offset)
-	if w.markerMayBeLost {
-		dst = append(dst, `,"aborted":null`...)
-	}
+	dst = appendStatusMark(dst, w.status)
 	return append(dst, "}\n"...)
 }
 

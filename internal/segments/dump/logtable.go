@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -15,6 +16,8 @@ type Row struct {
 	Key, Value Cell
 	// IsUnchecked means that any of the other fields may be wrong.
 	IsUnchecked bool
+	// Status is that of the record's transaction, and committed if it has none.
+	Status isolation.Status
 	// Failure says why the key or the value doesn't decode. It is empty for any other record.
 	Failure string
 }
@@ -38,16 +41,34 @@ const rowOverhead = 120
 
 // addRow adds a record to the output. d is zero unless the record was decoded.
 func (w *renderer) addRow(r *recordbatch.Record, d decoded) {
-	row := Row{Source: w.rowSource, Offset: r.Offset, Timestamp: r.Timestamp, Key: Cell{IsNull: true}, Value: Cell{IsNull: true}}
+	row := Row{Source: w.rowSource, Offset: r.Offset, Timestamp: r.Timestamp, Status: w.status, Key: Cell{IsNull: true}, Value: Cell{IsNull: true}}
 	if r.HasKey {
-		row.Key = w.out.newCell(r.Key, w.decodedKey(d), w.rawDecoderOr(w.KeyText))
+		row.Key = w.out.newCell(r.Key, w.briefKey(d), w.rawDecoderOr(w.KeyText))
 	}
 	if r.HasValue {
-		row.Value = w.out.newCell(r.Value, w.decodedValue(d), w.rawDecoderOr(w.ValueText))
+		row.Value = w.out.newCell(r.Value, w.briefValue(d), w.rawDecoderOr(w.ValueText))
 	}
 	row.Failure = d.failure()
 	w.out.rows = append(w.out.rows, row)
 	w.out.rowBytes += rowOverhead + len(row.Key.Text) + len(row.Value.Text) + len(row.Failure)
+}
+
+// briefKey is decodedKey without the wrapper around the fields of an internal topic's record, which would fill the column.
+func (w *renderer) briefKey(d decoded) []byte {
+	if d.internal != nil && d.internal.Err == nil {
+		w.part = d.internal.AppendBriefKey(w.part[:0])
+		return w.part
+	}
+	return w.decodedKey(d)
+}
+
+// briefValue is the same for decodedValue.
+func (w *renderer) briefValue(d decoded) []byte {
+	if d.internal != nil && d.internal.Err == nil {
+		w.part = d.internal.AppendBriefValue(w.part[:0])
+		return w.part
+	}
+	return w.decodedValue(d)
 }
 
 // newCell returns the decoded text if there is one, and otherwise what the decoder makes of the content.

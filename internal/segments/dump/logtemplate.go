@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/base/text/javatext"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -84,7 +85,7 @@ func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
 	separator, onlyValues := w.template.separator()
 	inRange := b.BaseOffset() >= w.FromOffset && b.LastOffset() <= w.ToOffset && !w.byTime()
 	unlimited := w.Limit < 0 // the dump doesn't stop after a number of records
-	if onlyValues && inRange && unlimited && w.selectsOnlyByRanges() {
+	if onlyValues && inRange && unlimited && w.selectsOnlyByRanges() && w.statusOf(b) == isolation.StatusCommitted {
 		w.out.text, done = b.AppendValues(w.out.text, separator)
 	}
 	return done

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -123,7 +124,7 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 	if s.Failed() {
 		dst = text.AppendQuoted(append(dst, " error: "...), s.Failure())
 	}
-	if w.markerMayBeLost { // with --committed: damage hides whether the batch's transaction was committed
+	if w.Committed && w.status == isolation.StatusUnknown { // damage hides whether the batch's transaction was committed
 		dst = append(dst, " aborted: unknown"...)
 	}
 	return append(dst, '\n')

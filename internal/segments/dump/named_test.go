@@ -34,7 +34,7 @@ func TestAHealthyNamedLogIsDumpedWithoutTheOthers(t *testing.T) {
 			})
 			var out bytes.Buffer
 			r := &recorder{Writer: &out}
-			if _, err := Run(t.Context(), s, r, optionsOf(t, "%o")); err != nil || out.Len() == 0 || r.messages != nil {
+			if _, err := Run(t.Context(), s, r, optionsOf(t, "data")); err != nil || out.Len() == 0 || r.messages != nil {
 				t.Errorf("%s: %v, with the output %q and the messages:\n%s", name, err, &out, r.messages)
 			}
 		}

@@ -29,8 +29,8 @@ const (
 // hasOnlyRecords reports whether a format has no place for batches, control records and files without records.
 func (f Format) hasOnlyRecords() bool { return f == Formatted || f == Table || f == Envelope }
 
-// isJSON reports whether a format prints records as JSON objects.
-func (f Format) isJSON() bool { return f == JSON || f == Envelope }
+// isExport reports whether a format passes records on to another program, as kcat does.
+func (f Format) isExport() bool { return f == Formatted || f == Envelope }
 
 // Options are the flags of dump.
 type Options struct {
@@ -54,6 +54,8 @@ type Options struct {
 	// decoded if PrintData is set and ValueFormat isn't.
 	Decode     topics.Topic
 	DecodeAuto bool
+	// SearchDecoded lets the patterns match the decoded text of an internal topic, even if the output has the raw bytes.
+	SearchDecoded bool
 	// UseSchemas decodes other topics with the schemas at the paths of Schemas, or
 	// else with those beside the partition.
 	UseSchemas bool
@@ -76,7 +78,7 @@ type Options struct {
 	Headers         []Header         // only records with a matching header for each of these names
 	OnlyUndecodable bool             // only records that a consumer can't decode, including values without a schema
 	Committed       bool             // only the records that a read_committed consumer gets
-	Uncommitted     bool             // the format Envelope also has the records of aborted and open transactions
+	Uncommitted     bool             // an export also has the records of aborted and open transactions
 	OnlyDamaged     bool             // only damaged batches
 	SkipDamaged     bool             // no unchecked records
 	ValueFormat     ValueFormat      // if set, print keys and values undecoded, for example as hex
@@ -110,6 +112,14 @@ func (o *Options) HasSchemaFile() bool { return o.KeySchema.Paths != nil || o.Va
 
 // DecodesWithSchemas reports whether records are decoded with a registry or with a schema file.
 func (o *Options) DecodesWithSchemas() bool { return o.UseSchemas || o.HasSchemaFile() }
+
+// DecodesByDefault reports whether the output has Kafka's internal topics decoded, if no flag says so. An export must print a record
+// in the same way with and without a search, and Kafka's text only departs from its tool to show what a pattern has matched.
+func (o *Options) DecodesByDefault() bool {
+	hasDecoderClass := !o.KeyText.verbatim || !o.ValueText.verbatim
+	isForPeople := o.Format == Table || o.Format == Text && o.HasPattern()
+	return o.Format == JSON || isForPeople && !hasDecoderClass // JSON has room for both forms
+}
 
 // ErrOverviewSelects refuses an overview of selected records. Its text follows the name of a flag.
 var ErrOverviewSelects = errors.New("summarizes whole files, so it can't be combined with flags that select records")

@@ -70,3 +70,27 @@ func TestWhenAnEmptyOutputIsExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichDumpsDecodeInternalTopicsByDefault(t *testing.T) {
+	for _, c := range []struct {
+		format   Format
+		settings string
+		want     bool
+	}{
+		{JSON, "", true},
+		{JSON, "class=bytes", true},
+		{Table, "", true},
+		{Table, "key-class=bytes", false},
+		{Text, "data tail=1", false},
+		{Text, "grep=a", true},
+		{Text, "grep=a class=bytes", false},
+		{Envelope, "grep=a", false},
+		{Formatted, "grep=a", false},
+	} {
+		o := optionsOf(t, c.settings)
+		o.Format = c.format
+		if got := o.DecodesByDefault(); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}

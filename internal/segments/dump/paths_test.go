@@ -63,7 +63,7 @@ func TestWhichFilesOfADirectoryAreDumped(t *testing.T) {
 		{"a KRaft snapshot in a range", snapshot, ".", "to=9", counts{"Snapshot end offset": 0}},
 		{"a KRaft snapshot and the last records", snapshot, ".", "tail=99", counts{"Snapshot end offset": 0}},
 		{"a KRaft snapshot and the committed records", snapshot, ".", "committed", counts{"Snapshot end offset": 0}},
-		{"two deleted logs in a search", changes{"0.log.deleted": log, "1.log.deleted": log}, ".", "key=k", counts{" and 1 more": 1}},
+		{"two deleted logs in a search without matches", changes{"0.log.deleted": log, "1.log.deleted": log}, ".", "key=absent", counts{" and 1 more": 1}},
 	}.run(t)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/base/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -26,7 +27,7 @@ type recordWriter struct {
 	object *numbers    // the start of an object in JSON
 	part   []byte      // a scratch buffer for the text of a value
 
-	markerMayBeLost bool // the current batch may be aborted, so its records are flagged and counted as unverified
+	status isolation.Status // of the current batch, once one of its records is selected
 }
 
 // line returns the start of a line, up to the keys of the headers.

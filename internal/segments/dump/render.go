@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"github.com/kafsck/kafsck/internal/base/stream/budget"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -26,7 +27,10 @@ type renderer struct {
 	emit          func(*rendered) bool // receives the output
 	stopped       bool                 // emit has returned false, so no more output is needed
 
-	batchStatus isolation.Status // of the current batch; always committed unless the dump omits uncommitted records
+	unit     work               // the current one
+	share    *budget.Share      // of that unit
+	item     int                // the index of the current batch in the unit's chunk
+	statuses []isolation.Status // of the unit's items; empty until one is needed
 
 	batchIsUnchecked bool // all records of the current batch are unchecked
 	searchedValues   bool // a pattern for values has been tested on a record of this log
@@ -43,6 +47,7 @@ func (w *renderer) render(d *logDump, in work, emit func(*rendered) bool) {
 	w.out = newRendered()
 	w.emit = emit
 	w.stopped = false
+	w.unit, w.statuses = in, w.statuses[:0]
 	w.needsSample = d.rawSides != noSide && !d.hasEnoughSamples.Load()
 	for i := in.from; i < in.to && !w.stopped; i++ {
 		item := &in.chunk.Items[i]
@@ -52,7 +57,7 @@ func (w *renderer) render(d *logDump, in work, emit func(*rendered) bool) {
 			damage = append(damage, *fault.finding)
 		}
 		w.batchIsUnchecked = fault.isUnchecked
-		w.batchStatus = in.statusAt(i)
+		w.item = i
 		if item.IsBatch() {
 			w.batch(d, &item.Batch, damage)
 		} else {
@@ -203,10 +208,8 @@ func (w *renderer) hasDamagedRecords(d *logDump, b *recordbatch.Batch) bool {
 func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (shown int64) {
 	headerIsDue := d.showsBatchWithFirstMatch(b)
 	onlyRanges := d.selectsOnlyByRanges()
-	// Aborted returns nil if damage hides whether the transaction was committed. Its records are then printed with a
-	// flag that says so.
-	w.markerMayBeLost = d.consumer != nil && d.consumer.Aborted(b) == nil || w.batchStatus == isolation.StatusUnknown
-	isOmitted := isUncommitted(w.batchStatus) // the records are still selected, so that a note can say how many they are
+	w.status = isolation.StatusCommitted
+	needsStatus := format != Overview // until the first selected record
 	var check batchcheck.Check
 	if !check.Begin(d.file, b, &w.checked) {
 		w.addFaultsOf(b)
@@ -234,10 +237,10 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 		}
 		if !onlyRanges {
 			decoded, selected = w.selects(b, r)
-			if d.decodes() && !isOmitted && (d.Limit < 0 || shown < d.leftOfLimit) {
+			if d.decodes() && (d.Limit < 0 || shown < d.leftOfLimit) && !w.excusesDecoding(b, decoded, selected) {
 				w.countDecoding(r, decoded, selected)
 			}
-			decoded = d.printable(decoded) // drops the decoded contents if the user wants, say, hex or redacted values
+			decoded = w.printable(decoded) // drops the decoded contents if the user wants, say, hex or redacted values
 		}
 		if !selected {
 			continue
@@ -246,10 +249,10 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 			w.addFaultsOf(b)
 			return shown
 		}
-		if w.batchStatus != isolation.StatusCommitted {
-			w.out.transactions.count(w.batchStatus)
+		if needsStatus {
+			w.status, needsStatus = w.statusOf(b), false
 		}
-		if isOmitted {
+		if w.status != isolation.StatusCommitted && !w.admitsUncommitted() {
 			continue
 		}
 		shown++
@@ -273,9 +276,6 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 		}
 		if isUnchecked {
 			w.out.markUnchecked(format, r.Offset)
-		}
-		if w.markerMayBeLost && d.Committed {
-			w.out.unverified++
 		}
 		// In one of Kafka's internal topics (ownTopic), a record that doesn't decode in that topic's format is damage.
 		if own := decoded.internal; own != nil && d.ownTopic && own.Damaged() {

@@ -3,7 +3,6 @@ package dump
 import (
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/internal/segments/dump/pattern"
 	"github.com/kafsck/kafsck/internal/segments/dump/schemas"
@@ -101,36 +100,27 @@ func (d *logDump) rulesOutBatch(b *recordbatch.Batch) bool {
 		return false
 	}
 	isRuledOut := func(p *pattern.Pattern) bool {
-		mayMatch := p == nil || p.MayMatchIn(b.Data) || d.Format.isJSON() && p.MayMatchBase64In(b.Data)
+		mayMatch := p == nil || p.MayMatchIn(b.Data) || p.MayMatchBase64In(b.Data)
 		return !mayMatch
 	}
 	return isRuledOut(d.Value) || d.printsVerbatim(&d.KeyText) && isRuledOut(d.Grep)
 }
 
 // match reports whether a pattern matches a key or a value in any of its forms: decoded with a schema, as it is
-// printed, or as raw bytes. class is the decoder from a flag such as --key-decoder-class.
+// printed, as raw bytes, or in the base64 of JSON. None of them depends on the Format. class is the decoder from a flag such
+// as --key-decoder-class.
 func (w *renderer) match(p *pattern.Pattern, raw, decoded []byte, class *Decoder) bool {
 	switch {
 	case decoded != nil && p.Match(decoded):
 		return true
 	case w.printsVerbatim(class):
-		return p.Match(raw) || w.Format.isJSON() && w.matchBase64(p, raw)
+		return p.Match(raw) || p.MatchBase64(raw)
 	case w.IsRedacted(): // don't match the printed hash, which a short pattern would often match by chance
 		w.part = class.append(w.part[:0], raw)
 	default:
 		w.part = w.decoderOr(*class).append(w.part[:0], raw)
 	}
 	return p.Match(w.part) || p.Match(raw)
-}
-
-// matchBase64 matches what JSON prints for bytes that aren't UTF-8. The pattern must cover
-// all of that, because a short pattern would often occur in base64 text by chance.
-func (w *renderer) matchBase64(p *pattern.Pattern, raw []byte) bool {
-	if utf8.Valid(raw) || !p.MayMatchBase64In(raw) {
-		return false
-	}
-	w.part = base64Text.append(w.part[:0], raw)
-	return p.MatchWhole(w.part)
 }
 
 // hasHeaders reports whether a record has a matching header for every name that was asked for. If

@@ -14,7 +14,8 @@ func TestSearchByKeyAndValue(t *testing.T) {
 		"%o key=^$":                 "2",
 		"%o value=.*":               "02",
 		"%o value=v":                "0",
-		"%o value=/w==":             "",
+		"%o value=/w==":             "2",
+		"%o value=^/w":              "",
 		"%o value=^76$ as-hex":      "0",
 		"%o value=v as-hex":         "0",
 		"%o value=^76$ class=bytes": "0",
@@ -136,4 +137,33 @@ func TestIgnoreCaseAppliesToEveryPattern(t *testing.T) {
 		{"the name of a header", log, "%o, header=trace=Ab ignore-case", counts{"0,": 0}},
 		{"a part that keeps its case", log, "%o, value=(?-i)timeout ignore-case", counts{"0,": 0}},
 	}.run(t)
+}
+
+func TestASearchOfAnInternalTopicChangesNoExport(t *testing.T) {
+	const (
+		key    = "\x00\x01\x00\x01g\x00\x01t\x00\x00\x00\x03"
+		commit = "\x00\x03\x00\x00\x00\x00\x00\x00\x00\x2a\xff\xff\xff\xff\x00\x00\x00\x00\x01\x74\x87\x6e\x80\x00"
+	)
+	records := batchtest.NewBatch(0, 0, batchtest.KV(key, commit), batchtest.KV(key, "\x00\x09newer"))
+	p := &batchtest.Partition{Topic: "__consumer_offsets", Segments: []*batchtest.Segment{batchtest.NewSegment(0, records)}}
+	dir, err := p.Write(t.TempDir())
+	must(t, err)
+	for _, format := range []string{"kcat", "%o:%k=%s", "%s"} {
+		for _, c := range []struct {
+			search, sameAs string
+			isIncomplete   bool
+		}{
+			{`value="offset":42`, "to=0", true}, // the second record doesn't decode, so it may match too
+			{`key="partition":3 to=0`, "to=0", false},
+			{"grep=newer", "from=1", false},
+		} {
+			got, want := dumpIn(t, dir, ".", format+" search-decoded "+c.search), dumpIn(t, dir, ".", format+" "+c.sameAs)
+			if got.String() != want.String() || want.String() == "" {
+				t.Errorf("%s %s: got %q, want %q", format, c.search, got, want)
+			}
+			if isIncomplete := got.summaries[0].Decoding.IsIncomplete; isIncomplete != c.isIncomplete {
+				t.Errorf("%s %s: IsIncomplete is %v", format, c.search, isIncomplete)
+			}
+		}
+	}
 }

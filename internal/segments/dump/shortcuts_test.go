@@ -60,8 +60,9 @@ func TestWhichSearchesRuleOutAWholeBatch(t *testing.T) {
 		"grep=k":                      false,
 		"grep=absent kcat":            true,
 		"value=4711 json":             true,
-		"grep=AAAA":                   true,
-		"grep=AAAA kcat":              false, // the batch has three zeros in a row
+		"grep=AAAA":                   true,  // zeros are UTF-8, so they aren't printed in base64
+		"grep=////":                   false, // the producer id -1 has these bytes
+		"grep=//// kcat":              false,
 	} {
 		if got := (&logDump{Options: optionsOf(t, settings)}).rulesOutBatch(b); got != want {
 			t.Errorf("%s: %v, want %v", settings, got, want)

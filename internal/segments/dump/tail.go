@@ -146,15 +146,18 @@ func (s *tailSearch) selected(w window) iter.Seq2[place, error] {
 			if b == nil || b.IsControl() || !b.HasContent() || !filter.selectsBatch(b) || s.isTornBeforeZeros(w.entry, damage) {
 				continue
 			}
-			if isUncommitted(filter.statusOf(b)) {
-				continue
-			}
 			for filter.decoder.Reset(b); filter.decoder.Next(); {
 				r := filter.decoder.Record()
 				if s.leavesOutUnchecked() && filter.isUnchecked(r) {
 					continue
 				}
-				if _, selected := filter.selects(b, r); selected && !yield(place{b.Position, r.Offset}, nil) {
+				if _, selected := filter.selects(b, r); !selected {
+					continue
+				}
+				if s.OmitsUncommitted() && filter.needsStatus(b) && isUncommitted(s.lookahead.Status(w.entry, b)) {
+					break
+				}
+				if !yield(place{b.Position, r.Offset}, nil) {
 					return
 				}
 			}

@@ -127,7 +127,7 @@ func TestFormatStringPrintsEveryRecord(t *testing.T) {
 			fmt.Fprintf(&want, "%d %d %s %s\n", r.Offset, r.Timestamp, r.Key, r.Value)
 		}
 		o := formatting(t, `%o %T %k %s\n`)
-		o.Workers = 3
+		o.Workers, o.Uncommitted = 3, true
 		if got := dumpOf(t, o, nil, written(t, p)).String(); got != want.String() {
 			t.Errorf("seed %d: %d bytes differ from the expected %d", seed, len(got), want.Len())
 		}

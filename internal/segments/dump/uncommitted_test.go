@@ -21,7 +21,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// exported returns the payloads of dump -J. One with "aborted":null ends with "?".
+// exported returns the payloads of dump -J. One with "aborted":null ends with "?", and an aborted one with "-".
 func exported(t *testing.T, settings string, paths ...string) (payloads []string, counts Transactions) {
 	t.Helper()
 	r := dumpOf(t, optionsOf(t, "kcat "+settings), nil, paths...)
@@ -31,10 +31,8 @@ func exported(t *testing.T, settings string, paths ...string) (payloads []string
 			Aborted json.RawMessage
 		}
 		must(t, json.Unmarshal([]byte(line), &e))
-		if e.Aborted != nil {
-			e.Payload += "?"
-		}
-		payloads = append(payloads, e.Payload)
+		marks := map[string]string{"null": "?", "true": "-"}
+		payloads = append(payloads, e.Payload+marks[string(e.Aborted)])
 	}
 	return payloads, TransactionsIn(r.summaries)
 }
@@ -56,17 +54,36 @@ func placeInLogDir(t *testing.T, partition string) {
 	must(t, os.WriteFile(filepath.Join(partition, "..", "recovery-point-offset-checkpoint"), []byte("0\n1\nt 0 0\n"), 0o600))
 }
 
-func TestWhichDumpsLookAheadForMarkers(t *testing.T) {
-	for settings, want := range map[string]bool{
-		"kcat":              true,
-		"json data":         false,
-		"kcat committed":    false, // it has a filter of its own
-		"kcat uncommitted":  false,
-		"kcat only-damaged": false,
-		"kcat undecodable":  false,
+func TestEachFormatOmitsOrMarksUncommittedRecords(t *testing.T) {
+	const aborted, undecided = `"aborted":true`, `"aborted":null`
+	dir := drawnPartition(t, "A-bC")
+	placeInLogDir(t, dir)
+	both := Transactions{Aborted: 1, Open: 1}
+	for _, c := range []struct {
+		settings string
+		want     counts
+		counted  Transactions
+	}{
+		{"kcat", counts{`"offset"`: 1, "aborted": 0}, both},
+		{"kcat uncommitted", counts{`"offset"`: 3, aborted: 1, undecided: 1}, both},
+		{"kcat committed", counts{`"offset"`: 1, "aborted": 0}, Transactions{}},
+		{"<%o>", counts{"<": 1, "<2>": 1}, both},
+		{"<%o> uncommitted", counts{"<": 3}, both},
+		{"%s;", counts{";": 1, "2;": 1}, both},
+		{"%s; uncommitted", counts{"0;2;3;": 1}, both},
+		{"%s; value=0", counts{";": 0, "only records of aborted or open transactions match": 1, "no record matches": 0}, Transactions{Aborted: 1}},
+		{"%s; value=9", counts{"no record matches": 1}, Transactions{}},
+		{"json key=k", counts{`"type":"record"`: 3, aborted: 1, undecided: 1}, both},
+		{"json tail=1", counts{`"type":"record"`: 1, undecided: 1}, Transactions{Open: 1}},
+		{"json data uncommitted", counts{aborted: 1, undecided: 1}, both},
+		{"json data", counts{`"type":"record"`: 3, "aborted": 0}, Transactions{}},
+		{"data to=1", counts{"payload: 0\n": 1, "ABORT": 1}, Transactions{Aborted: 1}},
+		{"data", counts{"payload: ": 3}, Transactions{}},
 	} {
-		if got := optionsOf(t, settings).omitsUncommitted(); got != want {
-			t.Errorf("%s: got %v", settings, got)
+		r := dumpIn(t, dir, ".", c.settings)
+		r.expect(t, c.settings, c.want)
+		if got := TransactionsIn(r.summaries); got != c.counted {
+			t.Errorf("%s: counted %+v, want %+v", c.settings, got, c.counted)
 		}
 	}
 }
@@ -108,7 +125,7 @@ func TestAnExportOmitsAbortedAndOpenTransactions(t *testing.T) {
 		{"only selected records count", "AB-c", nil, ".", "grep=1|3", "3", Transactions{Aborted: 1}},
 		{"a limit", "A-bcD-", nil, ".", "limit=1", "2", Transactions{Aborted: 1}},
 		{"the tail", "aB-cD-", nil, ".", "tail=1", "3", Transactions{Aborted: 1}},
-		{"everything", "A-bC", nil, ".", "uncommitted", "0 2 3", Transactions{}},
+		{"everything", "A-bC", nil, ".", "uncommitted", "0- 2 3?", Transactions{Aborted: 1, Unknown: 1}},
 		{"as a consumer", "aBc", nil, ".", "committed", "0", Transactions{}},
 		{"logs that were copied into a log dir", "A-bC", func(dir string) { addCheckpoint(dir); remove(epochs)(dir) }, ".", "", "2 3?", Transactions{Aborted: 1, Unknown: 1}},
 		{"a copy of the first segment", "aB|+", remove(second...), ".", "", "0 1?", Transactions{Unknown: 1}},
@@ -177,12 +194,12 @@ func TestAnExportOfDamageHasAbortedRecords(t *testing.T) {
 	abort := batchtest.Marker(1, 0, 1, 0, false, 0)
 	logCases{
 		{"an export", logOf(withWrongChecksum(aborted), abort), "kcat", counts{`"aborted":null,"checked":false`: 1}},
-		{"only damage", logOf(withWrongChecksum(aborted), abort), "kcat only-damaged", counts{`"offset":0`: 1, "aborted": 0}},
+		{"only damage", logOf(withWrongChecksum(aborted), abort), "kcat only-damaged", counts{`"offset":0`: 1, `"aborted":null`: 1}},
 	}.run(t)
 }
 
 // Without damage, every selection has exactly its committed records. With any damage, an export still has each committed
-// record that is readable, and no other record without a mark.
+// record that is readable, and no other record without a mark. A format string has the same records.
 func TestAnExportOfAnyHistory(t *testing.T) {
 	for seed := range fixture.Seeds(t, 150) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -207,8 +224,12 @@ func TestAnExportOfAnyHistory(t *testing.T) {
 			from := random.Int64N(h.NextOffset())
 			span := fmt.Sprintf("from=%d to=%d", from, from+random.Int64N(10))
 			check := func(settings string, paths ...string) (committed []string) {
-				all, _ := exported(t, settings+" uncommitted skip-damaged", paths...)
+				all := strings.Fields(dumpOf(t, optionsOf(t, settings+` %s\n uncommitted skip-damaged`), nil, paths...).String())
 				got, counts := exported(t, settings+" skip-damaged", paths...)
+				values := dumpOf(t, optionsOf(t, settings+` %s\n skip-damaged`), nil, paths...)
+				if want := strings.ReplaceAll(strings.Join(got, " "), "?", ""); strings.Join(strings.Fields(values.String()), " ") != want {
+					t.Errorf("%q: a format string has %q, and -J %s", settings, values, want)
+				}
 				committed = slices.DeleteFunc(slices.Clone(all), func(value string) bool { return !h.committed[value] })
 				isCertain := func(value string) bool { _, err := strconv.Atoi(value); return err == nil }
 				isInvented := func(value string) bool { return isCertain(value) && !h.committed[value] }
@@ -216,7 +237,7 @@ func TestAnExportOfAnyHistory(t *testing.T) {
 				if slices.ContainsFunc(got, isInvented) || slices.ContainsFunc(committed, isMissing) || damage == "" && !slices.Equal(got, committed) {
 					t.Errorf("%q of %d paths: got %v, want %v", settings, len(paths), got, committed)
 				}
-				if omitted := len(all) - len(got); counts.Omitted() != int64(omitted) {
+				if omitted := len(all) - len(got); counts.Uncommitted() != int64(omitted) {
 					t.Errorf("%q: %+v for %d omitted records", settings, counts, omitted)
 				}
 				return committed
@@ -258,16 +279,47 @@ func TestAnExportOnlyReadsAheadToTheMarkers(t *testing.T) {
 			t.Errorf("%s reads %d of %d bytes", settings, read, size)
 		}
 	}
-	dir, _ = write(false)
-	if read, without := dumpIn(t, dir, ".", "kcat").read, dumpIn(t, dir, ".", "kcat uncommitted").read; read != without {
-		t.Errorf("an export without transactions reads %d bytes instead of %d", read, without)
+	for _, format := range []string{"kcat", "%o", "json", "data"} {
+		if read := dumpIn(t, dir, ".", format+" grep=absent").read; read > size+size/100 {
+			t.Errorf("%s: a search without matches reads %d bytes of a log with %d", format, read, size)
+		}
+	}
+	dir, size = write(false)
+	if read := dumpIn(t, dir, ".", "kcat").read; read > size+size/100 {
+		t.Errorf("an export without transactions reads %d bytes of a log with %d", read, size)
+	}
+}
+
+// The lookahead begins at the first match, so several workers must ask in the order of the log.
+func TestASearchHasTheSameOutcomesWithAnyNumberOfWorkers(t *testing.T) {
+	segment := batchtest.NewSegment(0)
+	var want []string
+	for offset := int64(0); len(segment.Data) < 2*smallLog; offset += 2 {
+		value, commits := strings.Repeat("v", 4000), offset%6 != 0
+		if offset%50 == 0 && offset > 0 {
+			value = fmt.Sprint("match", offset)
+			if commits {
+				want = append(want, value)
+			}
+		}
+		batch := batchtest.NewBatch(offset, 0, batchtest.KV("k", value)).WithProducer(1, 0, int32(offset/2))
+		segment.Add(batch.WithAttributes(batchtest.AttrTransactional), batchtest.Marker(offset+1, 0, 1, 0, commits, 0))
+	}
+	dir, err := (&batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{segment}}).Write(t.TempDir())
+	must(t, err)
+	for _, workers := range []int{1, 2, 8} {
+		o := optionsOf(t, `%s\n value=match`)
+		o.Workers = workers
+		if got := strings.Fields(dumpOf(t, o, nil, dir).String()); !slices.Equal(got, want) {
+			t.Errorf("%d workers: got %v, want %v", workers, got, want)
+		}
 	}
 }
 
 // Compaction keeps the last batch of a producer even if none of its records is left.
 func TestAnExportDoesNotReadAheadForAnEmptyBatch(t *testing.T) {
 	log := logOf(inTransaction(batchtest.EmptyBatch(0, 0, 0)), batchAt(1))
-	if read, without := dumpLog(t, log, "kcat").read, dumpLog(t, log, "kcat uncommitted").read; read != without {
+	if read, without := dumpLog(t, log, "kcat").read, dumpLog(t, log, "json data").read; read != without {
 		t.Errorf("the export reads %d bytes instead of %d", read, without)
 	}
 }

@@ -197,7 +197,7 @@ func (w *renderer) missesUnknownFields(d decoded, selected bool) bool {
 
 // needsContents reports whether a pattern has ruled a record out by this side, or the output is meant to have its contents.
 func (w *renderer) needsContents(d decoded, which side, selected bool) bool {
-	return w.mismatch.includes(which) || selected && w.expectsContents(d, which)
+	return w.mismatch.includes(which) || selected && !w.printsRaw && w.expectsContents(d, which)
 }
 
 // affectedSide returns an undecoded side that has ruled a record out, or whose contents the output lacks. If both sides are

@@ -81,6 +81,7 @@ func optionsWith(t *testing.T, format dump.Format, template string) dump.Options
 	o.Format = format
 	o.PrintData = true
 	o.HasFromOffset = true // leaves out the indexes
+	o.Uncommitted = true   // damage can make the outcome of an intact record unknown, and an export would then gain it
 	if format == dump.Formatted {
 		var err error
 		if o.Template, err = dump.ParseTemplate(template); err != nil {
@@ -90,8 +91,8 @@ func optionsWith(t *testing.T, format dump.Format, template string) dump.Options
 	return o
 }
 
-// abortedMark matches what --committed says about the transaction of a record.
-var abortedMark = regexp.MustCompile(`,"aborted":\w+| aborted: unknown`)
+// abortedMark matches what a dump says about the transaction of a record.
+var abortedMark = regexp.MustCompile(`,"aborted":\w+| aborted: unknown|\((aborted|maybe aborted|not yet committed)\)`)
 
 // recordsOf returns the lines of the records, without the padding of a table, the path and the outcome.
 func (f *recordFormat) recordsOf(p printed) (lines []string) {

@@ -156,20 +156,30 @@ func (s *Share) Proportionate(compressed int) int64 {
 // They come from Limits.Spare, which the whole run shares. It waits until all previous units are done, so that the
 // result doesn't depend on scheduling. The error is ErrSpent or ErrStopped.
 func (s *Share) TakeSpare(n int64) (int64, error) {
+	if !s.AwaitTurn() {
+		return 0, ErrStopped
+	}
 	r := s.run
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for !s.mayProceed() {
-		if !r.wait() {
-			return 0, ErrStopped
-		}
-	}
 	if r.spare == 0 {
 		return 0, ErrSpent
 	}
 	n = min(n, r.spare)
 	r.spare -= n
 	return n, nil
+}
+
+// AwaitTurn waits until all previous units are done. It returns false if the run is interrupted before that.
+func (s *Share) AwaitTurn() bool {
+	s.run.mu.Lock()
+	defer s.run.mu.Unlock()
+	for !s.mayProceed() {
+		if !s.run.wait() {
+			return false
+		}
+	}
+	return true
 }
 
 // heldWithParents returns how much the unit holds, including the units that contain it.

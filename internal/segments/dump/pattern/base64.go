@@ -2,43 +2,73 @@ package pattern
 
 import (
 	"encoding/base64"
+	"regexp/syntax"
 	"slices"
-	"strings"
+	"unicode/utf8"
 )
 
-// This file tells from raw bytes whether a pattern can match all of their base64 text, so that few of them must be encoded.
+// JSON has bytes that aren't UTF-8 in base64, and people paste that text into a search. So a pattern also matches such bytes if it
+// spells out all of their base64 text. Anything less would match by chance: ^\w+$ fits the base64 of many binary values.
 
-// base64Match is what is known about the bytes whose base64 text a pattern matches as a whole.
-type base64Match struct {
-	isPossible bool
-	bytes      *finder // for all such bytes; nil if they are unknown
+// binaries are the keys or values whose base64 text a pattern spells out.
+type binaries struct {
+	all    choice
+	finder *finder // nil if there are none
 }
 
-// base64MatchOf takes what is known about all matches of a pattern. For example, order-\d+ and timeout are no base64 text,
-// because of a character and of the length, while \b4711\b is the base64 text of the bytes e3 bd 75.
-func (a analysis) base64MatchOf(matches literals) base64Match {
-	if matches.exact == nil {
-		lacksBase64 := func(c choice) bool { return !slices.ContainsFunc(c, mayBePartOfBase64) }
-		return base64Match{isPossible: !slices.ContainsFunc(matches.contained, lacksBase64)}
-	}
-	var decoded []string
-	for _, literal := range matches.exact {
-		if bytes, err := base64.StdEncoding.DecodeString(literal); err == nil && len(bytes) > 0 {
-			decoded = append(decoded, string(bytes))
+func binariesOf(re *syntax.Regexp) binaries {
+	var all []string
+	for _, text := range spelledTexts(re) {
+		if raw, err := base64.StdEncoding.Strict().DecodeString(text); err == nil && !utf8.Valid(raw) {
+			all = append(all, string(raw))
 		}
 	}
-	if decoded == nil || a.ignoredBits != 0 { // in another case, a literal stands for other bytes
-		return base64Match{isPossible: decoded != nil}
+	if all == nil {
+		return binaries{}
 	}
-	return base64Match{isPossible: true, bytes: newFinder(newChoice(decoded), 0)}
+	sorted := newChoice(all)
+	return binaries{all: sorted, finder: newFinder(sorted, 0)}
 }
 
-func mayBePartOfBase64(literal string) bool {
-	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/="
-	return strings.Trim(literal, alphabet) == ""
+// spelledTexts returns the texts of those alternatives of a pattern that have no wildcard or repetition. For example, it returns
+// ab and cd for ^ab$|cd|e+. Unlike the literals of an analysis, they may have any length.
+func spelledTexts(re *syntax.Regexp) choice {
+	var texts []string
+	switch re.Op {
+	case syntax.OpEmptyMatch, syntax.OpBeginLine, syntax.OpEndLine, syntax.OpBeginText, syntax.OpEndText, syntax.OpWordBoundary:
+		return nothing.exact
+	case syntax.OpLiteral:
+		if re.Flags&syntax.FoldCase == 0 {
+			return choice{string(re.Rune)}
+		}
+	case syntax.OpCharClass: // the parser turns abcd|abce into abc[de]
+		for _, r := range membersOf(re.Rune) {
+			texts = append(texts, string(r))
+		}
+	case syntax.OpAlternate:
+		for _, sub := range re.Sub {
+			texts = append(texts, spelledTexts(sub)...)
+		}
+	case syntax.OpConcat, syntax.OpCapture:
+		joined := nothing.exact
+		for _, sub := range re.Sub {
+			next := spelledTexts(sub)
+			if joined.hasTooManyCombinations(next) {
+				return nil
+			}
+			joined = joined.followedBy(next)
+		}
+		return joined
+	}
+	return newChoice(texts)
 }
 
-// MayMatchBase64In returns false only if MatchWhole is false for the base64 text of every part of data that isn't empty.
+// MatchBase64 reports whether raw isn't UTF-8, and the pattern spells out its base64 text.
+func (p *Pattern) MatchBase64(raw []byte) bool {
+	return slices.ContainsFunc(p.binaries.all, func(binary string) bool { return binary == string(raw) })
+}
+
+// MayMatchBase64In returns false only if MatchBase64 is false for every part of data.
 func (p *Pattern) MayMatchBase64In(data []byte) bool {
-	return p.base64.isPossible && (p.base64.bytes == nil || p.base64.bytes.isIn(data))
+	return p.binaries.finder != nil && p.binaries.finder.isIn(data)
 }

@@ -5,45 +5,58 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 )
 
-func TestWhichPatternsMayMatchBase64(t *testing.T) {
-	const data = "some \xff\x00 bytes"
+func TestWhichPatternsMatchBase64(t *testing.T) {
+	const binary = "\xe3\xbd\x75" // 4711 in base64
 	for expression, want := range map[string]bool{
-		`timeout`:      false,
-		`(?i)timeout`:  false,
-		`order-\d+`:    false,
-		`\b4711\b`:     false,
-		`^/wA=$`:       true,
-		`(?i)4711ab==`: true,
-		`order\w+`:     true,
-		`.*`:           true,
+		`4711`:          true,
+		`^4711$`:        true,
+		`\b4711\b`:      true,
+		`4710|4711`:     true,
+		`(4711)|a.*`:    true,
+		`471`:           false,
+		`47111234`:      false,
+		`^\w+$`:         false,
+		`\d\d\d\d`:      false,
+		`47.*`:          false,
+		`4711(timeout)`: false,
 	} {
-		if got := mustCompile(t, expression).MayMatchBase64In([]byte(data)); got != want {
-			t.Errorf("%s: %v, want %v", expression, got, want)
+		p := mustCompile(t, expression)
+		if p.MatchBase64([]byte(binary)) != want || p.MayMatchBase64In([]byte("some "+binary+" bytes")) != want {
+			t.Errorf("%s: want %v", expression, want)
 		}
+	}
+	if mustCompile(t, "dGV4dA==").MatchBase64([]byte("text")) {
+		t.Error("a text matches by its base64, which no format prints")
 	}
 }
 
-func TestNoMatchOfBase64IsRuledOut(t *testing.T) {
+func TestBinaryDataMatchesItsBase64(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
-	for range 2000 {
-		raw := make([]byte, 1+random.IntN(40))
-		for i := range raw {
-			raw[i] = byte(random.Uint32())
+	for range 500 {
+		raw := []byte{0xff}
+		for range random.IntN(60) {
+			raw = append(raw, byte(random.Uint32()))
 		}
-		text := base64.StdEncoding.EncodeToString(raw)
-		cut := random.IntN(len(text))
-		whole, head, tail := regexp.QuoteMeta(text), regexp.QuoteMeta(text[:cut]), regexp.QuoteMeta(text[cut+1:])
-		for _, expression := range []string{
-			whole, "^" + whole + "$", "a-b|" + whole, "(?i)" + strings.ToLower(whole), "-?" + whole,
-			head + "." + tail, head + ".+", "(?i)-*" + whole, "(a-b.*|" + head + ").+",
-		} {
-			p := mustCompile(t, expression)
-			if !p.MatchWhole([]byte(text)) || !p.MayMatchBase64In(slices.Concat([]byte("batch"), raw, []byte("end"))) {
-				t.Fatalf("%s misses %s", expression, text)
+		sibling := slices.Clone(raw)
+		sibling[random.IntN(len(raw))] ^= 1
+		whole := regexp.QuoteMeta(base64.StdEncoding.EncodeToString(raw))
+		other := regexp.QuoteMeta(base64.StdEncoding.EncodeToString(sibling))
+		for _, expression := range []string{whole, "^" + whole + "$", "a-b.*|" + whole, "(?:" + other + ")|(?:" + whole + ")"} {
+			exact := mustCompile(t, expression)
+			folded, err := exact.IgnoringCase()
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, p := range []*Pattern{exact, folded} {
+				if !p.MatchBase64(raw) || !p.MayMatchBase64In(slices.Concat([]byte("batch"), raw, []byte("end"))) {
+					t.Fatalf("%s misses %x", p, raw)
+				}
+				if p.MatchBase64(append(slices.Clone(raw), 0)) {
+					t.Fatalf("%s matches more than %x", p, raw)
+				}
 			}
 		}
 	}

@@ -35,7 +35,11 @@ func (c choice) shortest() int {
 
 // canAppend reports whether the result of followedBy is within the limits.
 func (c choice) canAppend(next choice) bool {
-	return len(c)*len(next) <= max(mostCombinations, len(c), len(next)) && len(c[0]) < longEnough
+	return !c.hasTooManyCombinations(next) && len(c[0]) < longEnough
+}
+
+func (c choice) hasTooManyCombinations(next choice) bool {
+	return len(c)*len(next) > max(mostCombinations, len(c), len(next))
 }
 
 // followedBy returns each literal of c with each literal of next appended.

@@ -9,7 +9,7 @@ import (
 type Pattern struct {
 	regexp   *regexp.Regexp
 	required []*finder // one for each choice that every match has, the most selective first
-	base64   base64Match
+	binaries binaries
 }
 
 // mostChoices limits how often a text is searched before regexp gets it.
@@ -29,32 +29,28 @@ func Compile(expression string) (*Pattern, error) {
 	if ignoresCase(tree) {
 		a.ignoredBits = caseBit
 	}
-	matches := a.literalsOf(tree)
-	choices := matches.choices()
-	p := &Pattern{regexp: compiled, base64: a.base64MatchOf(matches)}
+	choices := a.literalsOf(tree).choices()
+	p := &Pattern{regexp: compiled, binaries: binariesOf(tree)}
 	for _, c := range choices[:min(len(choices), mostChoices)] {
 		p.required = append(p.required, newFinder(c, a.ignoredBits))
 	}
 	return p, nil
 }
 
-// IgnoringCase returns the same pattern with the flag (?i).
-func (p *Pattern) IgnoringCase() (*Pattern, error) { return Compile("(?i)" + p.String()) }
+// IgnoringCase returns the same pattern with the flag (?i). A base64 text keeps its case, because any other stands for other bytes.
+func (p *Pattern) IgnoringCase() (*Pattern, error) {
+	folded, err := Compile("(?i)" + p.String())
+	if err == nil {
+		folded.binaries = p.binaries
+	}
+	return folded, err
+}
 
 // String returns the source of the pattern.
 func (p *Pattern) String() string { return p.regexp.String() }
 
 // Match reports whether a text contains a match.
 func (p *Pattern) Match(text []byte) bool { return p.MayMatchIn(text) && p.regexp.Match(text) }
-
-// MatchWhole reports whether the first match covers all of a text.
-func (p *Pattern) MatchWhole(text []byte) bool {
-	if !p.MayMatchIn(text) {
-		return false
-	}
-	match := p.regexp.FindIndex(text)
-	return match != nil && match[1]-match[0] == len(text)
-}
 
 // MayMatchIn returns false only if Match is false for every part of data. So one call can rule out all the values in a
 // batch.

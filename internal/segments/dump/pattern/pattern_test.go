@@ -56,9 +56,6 @@ func agreesWithRegexp(t *testing.T, p *Pattern, reference *regexp.Regexp, text [
 	if p.Match(text) != want {
 		t.Fatalf("%q in %q: Match isn't %v", p, text, want)
 	}
-	if whole := want && len(reference.Find(text)) == len(text); p.MatchWhole(text) != whole {
-		t.Fatalf("%q in %q: MatchWhole isn't %v", p, text, whole)
-	}
 	// These bytes form a character with a cut one at either end of the text.
 	if batch := slices.Concat([]byte("batch\xc3"), text, []byte("\xbcend")); want && !p.MayMatchIn(batch) {
 		t.Fatalf("%q matches %q, but not within a batch", p, text)
