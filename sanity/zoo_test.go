@@ -31,7 +31,7 @@ func TestZoo(t *testing.T) {
 			continue // no check gets such a path: see testdata/script/empty_dir.txtar
 		}
 		if code == finding.FileUnread {
-			continue // it needs the search below a path: see internal/dev/promises/nothing_is_passed_over_test.go
+			continue // it needs the search below a path: see internal/dev/promises/paths/nothing_is_passed_over_test.go
 		}
 		if inputs[code] == 0 && !slices.Contains(inTables, string(code)) {
 			t.Errorf("%s: no input", code)

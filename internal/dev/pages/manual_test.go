@@ -30,7 +30,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{manual.Docker, "Docker and Compose", "sh", ".ci/docker with a real broker"},
 	{manual.Repair, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
 	{"docs/reference/paths.md", "Archives", "", "the script packed_ci, which sends archives to standard input without ssh"},
-	{"docs/reference/paths.md", "An archive of a running broker", "", "internal/dev/promises/packing_changes_no_verdict_test.go, which builds such archives without ssh"},
+	{"docs/reference/paths.md", "An archive of a running broker", "", "internal/dev/promises/running/packing_changes_no_verdict_test.go, which builds such archives without ssh"},
 	{"docs/dump.md", "In place of kafka-dump-log.sh", "sh", "internal/dev/recipes"},
 	{"docs/schemas.md", "Records with a schema", "sh", "internal/dev/recipes with a topic that has schemas"},
 	{"docs/schemas.md", "Find the records that don't decode", "sh", "internal/dev/recipes with a topic that has schemas"},

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/clock"
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
@@ -372,7 +373,7 @@ func (s *scene) open() *store.Store {
 // plan plans after a full read.
 func (s *scene) plan() outline {
 	s.Helper()
-	surveyed, err := survey.Read(s.Context(), s.open(), s.options.forSurvey(), facts.Options{Depth: facts.Full})
+	surveyed, err := survey.Read(clock.WithoutSleep(s.Context()), s.open(), s.options.forSurvey(), facts.Options{Depth: facts.Full})
 	s.Must(err)
 	for _, change := range s.assumed {
 		change(surveyed)

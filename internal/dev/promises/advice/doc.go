@@ -1,0 +1,2 @@
+// Package advice carries out the steps that the commands print, and tests that they help.
+package advice

@@ -1,9 +1,0 @@
-package promises
-
-import (
-	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-)
-
-func TestMain(m *testing.M) { fixture.Run(m) }

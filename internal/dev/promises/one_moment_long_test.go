@@ -1,9 +1,0 @@
-//go:build long
-
-package promises
-
-import "testing"
-
-func TestEachCommandSeesOneMomentAtEachAccess(t *testing.T) {
-	checkOneMoment(t, sample{commandLines: 1, accesses: 1})
-}

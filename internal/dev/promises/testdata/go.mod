@@ -1,4 +1,0 @@
-// This file keeps the fixtures out of the module that "go install" downloads.
-module github.com/kafsck/kafsck/internal/dev/promises/testdata
-
-go 1.27.0
