@@ -1,4 +1,3 @@
-// Package drawn makes small clusters for tests, from pictures of their logs in the [notation].
 package drawn
 
 import (
@@ -9,7 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/kafsck/kafsck/internal/base/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
@@ -22,6 +23,12 @@ type Cluster struct {
 	*testing.T
 	Root string
 	Dirs []string
+	// Options and Now are those of the run that Open begins. Without a time, it uses the real clock.
+	Options store.Options
+	Now     time.Time
+
+	current     logDir           // the one to which a Change applies
+	metadataEnd map[string]int64 // by the name of a log dir
 }
 
 // New makes one broker for each picture.
@@ -42,6 +49,9 @@ func New(t *testing.T, pictures ...string) *Cluster {
 	return c
 }
 
+// TimeOf returns the time of the batch at an offset.
+func TimeOf(offset int64) time.Time { return time.UnixMilli(1<<42 + 1000*offset) }
+
 // Partition makes t-0 from a picture. Each value has 500 bytes, and the first producer has the id 5.
 func Partition(picture string) *batchtest.Partition { return partitionOf(notation.Parse(picture)) }
 
@@ -51,7 +61,7 @@ func partitionOf(log notation.Log) *batchtest.Partition {
 		if b.Producer != 0 {
 			b.Producer += 4
 		}
-		return b.Build(1<<42+1000*b.Offset, b.Record())
+		return b.Build(TimeOf(b.Offset).UnixMilli(), b.Record())
 	})
 	return &batchtest.Partition{Topic: "t", TopicID: [16]byte{7}, Segments: segments}
 }
@@ -141,23 +151,36 @@ func (c *Cluster) Picture(node int) string {
 				drawn = append(drawn, '?')
 				continue
 			}
-			char := byte('_')
-			for r, err := range new(recordbatch.Decoder).Records(b) {
-				c.Must(err)
-				char = r.Value[0]
-				if b.IsControl() {
-					char = "-+"[r.Key[3]]
-				}
-			}
-			drawn = append(append(drawn, strings.Repeat(".", max(0, int(b.BaseOffset())-len(drawn)))...), char)
+			drawn = append(append(drawn, strings.Repeat(".", max(0, int(b.BaseOffset())-len(drawn)))...), c.Symbol(b))
 		}
 	}
 	return string(drawn)
 }
 
+// Symbol draws one batch. A tombstone is =.
+func (c *Cluster) Symbol(b *recordbatch.Batch) byte {
+	symbol := byte('_')
+	for r, err := range new(recordbatch.Decoder).Records(b) {
+		c.Must(err)
+		switch {
+		case b.IsControl():
+			symbol = "-+"[r.Key[3]]
+		case !r.HasValue:
+			symbol = '='
+		default:
+			symbol = r.Value[0]
+		}
+	}
+	return symbol
+}
+
 // Open returns a store of all log dirs.
 func (c *Cluster) Open() *store.Store {
-	s, err := store.Open(c.Context(), c.Dirs, store.Options{})
+	ctx := c.Context()
+	if !c.Now.IsZero() {
+		ctx = clock.At(ctx, c.Now)
+	}
+	s, err := store.Open(ctx, c.Dirs, c.Options)
 	c.Must(err)
 	c.Cleanup(func() { c.Must(s.Close()) })
 	return s
