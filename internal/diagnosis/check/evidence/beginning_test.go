@@ -1,0 +1,266 @@
+package evidence_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/tier"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
+	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
+	"github.com/kafsck/kafsck/internal/kafka/topics/remotelog"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+const day = 24 * time.Hour
+
+var (
+	firstIsGone = Remove("0.*")
+	// usesTiering shows that some topic of the broker is tiered.
+	usesTiering = Mkdir("remote-log-index-cache")
+)
+
+// A broker that deletes its oldest segments moves the first leader epoch too.
+func TestALogThatBeginsAfterItsEpoch(t *testing.T) {
+	both := TopicConfig("cleanup.policy", "compact,delete")
+	rows{
+		{"the broker has moved the epoch", "~~cd", nil, ""},
+		{"somebody has deleted a segment", "ab|cd", With{firstIsGone}, "lost 0-1"},
+		{"the log has no epochs", "ab|cd", With{firstIsGone, noEpochs}, ""},
+		{"without epochs, its indexes prove it", "ab|cd", With{Remove("0.log"), noEpochs}, "lost 0-1"},
+		{"the epoch extends what indexes prove", "a|bc|d", With{firstIsGone, Remove("1.log")}, "lost 0-2"},
+		{"retention explains what they don't prove", "a|bc|d", With{firstIsGone, Remove("1.log"), After(8 * day)}, "lost 1-2"},
+		{"the log start is in it", "ab|cd", With{firstIsGone, LogStart(1)}, "lost 1-1"},
+		{"the log start is past it", "ab|cd", With{firstIsGone, LogStart(2)}, ""},
+		{"a copy of a partition", "ab|cd", With{firstIsGone, Copied}, "uncertain 0-1"},
+
+		{"the broker was deleting it", "ab|cd", With{Suffix(".deleted", "0.*")}, ""},
+		{"the broker was deleting only a part", "a|b|cd", With{Suffix(".deleted", "0.*"), Remove("1.*")}, "lost 1-1"},
+		{"only its indexes were being deleted", "ab|cd", With{Remove("0.log"), Suffix(".deleted", "0.*")}, "lost 0-1"},
+		{"the leftover has another suffix", "ab|cd", With{Suffix(".cleaned", "0.*")}, "lost 0-1"},
+		{"the leftover is of the first remaining log", "ab|cd|e", With{firstIsGone, Copy("2.log", "2.log.deleted")}, "lost 0-1"},
+		{"no retention applies to the topic", "ab|cd", With{KRaft(0), compacted, Suffix(".deleted", "0.*")}, "lost 0-1"},
+		{"the cleaner had shortened the deleted log", "a.|<cd", With{KRaft(0), both, Suffix(".deleted", "0.*")}, ""},
+		{"the cleaner had merged it into a lost one", "a|b|<cd", With{KRaft(0), both, firstIsGone, Suffix(".deleted", "1.*")}, "lost 0-1"},
+		{"retention had removed an earlier one", "a|b|cd", With{firstIsGone, Suffix(".deleted", "1.*")}, ""},
+
+		{"another broker has moved its log start", "ab|cd", With{firstIsGone, Broker(1, "ab|cd", LogStart(2))}, "uncertain 0-1"},
+		{"another broker has deleted the segment", "ab|cd", With{firstIsGone, Broker(1, "~~cd")}, "uncertain 0-1"},
+		{"another broker has deleted less", "ab|cd", With{firstIsGone, Broker(1, "~bcd")}, "lost 0-1"},
+		{"another broker has lost it too", "ab|cd", With{firstIsGone, Broker(1, "ab|cd", firstIsGone, noEpochs)}, "lost 0-1"},
+
+		{"only a tiered log is listed with the start 0", "ab|cd", With{firstIsGone, LogStart(0)}, "uncertain 0-1"},
+		{"Confluent has tiered it", "ab|cd", With{firstIsGone, Write("0.tierstate", "")}, ""},
+		{"the broker has a cache of remote indexes", "ab|cd", With{firstIsGone, LogStart(1), usesTiering}, "doubtful 1-1"},
+		{"the broker has a list of uploads", "ab|cd", With{firstIsGone, LogStart(1), Disk("b", Copy("../0/meta.properties", "meta.properties"), Has("__remote_log_metadata-0", ""))}, "doubtful 1-1"},
+		{"the broker is configured for tiering", "ab|cd", With{firstIsGone, LogStart(1), Config(withZooKeeper+" remote.log.storage.system.enable=true", "0")}, "doubtful 1-1"},
+		{"a disk that wasn't given may show tiering", "ab|cd", With{firstIsGone, LogStart(1), Formatted}, "doubtful 1-1"},
+		{"the configuration rules tiering out", "ab|cd", With{firstIsGone, LogStart(1), Formatted, Config(onlyBroker, "0")}, "lost 1-1"},
+		{"Kafka doesn't tier a compacted topic", "ab|<cd", With{firstIsGone, LogStart(1), Formatted}, "lost 1-1"},
+		{"the metadata shows that it is tiered", "ab|cd", With{firstIsGone, KRaft(0), TopicConfig("remote.storage.enable", "true")}, ""},
+	}.check(t, findings)
+}
+
+// A batch has 573 bytes, and is a second younger than the one before it.
+func TestRetentionMayHaveDeletedTheBeginning(t *testing.T) {
+	limit := func(name, value string) Change { return With{KRaft(0), TopicConfig(name, value), firstIsGone} }
+	laterRoll := func(after time.Duration) Change {
+		return With{Write("4.log", batchtest.NewBatch(4, TimeOf(3).Add(after).UnixMilli(), batchtest.KV("k", "v")).Encode()), Empty("4.*index")}
+	}
+	rows{
+		{"the default is due", "ab|cd", With{firstIsGone, After(8 * day)}, "doubtful 0-1"},
+		{"the topic doesn't override the default", "ab|cd", With{KRaft(0), firstIsGone, After(8 * day)}, "uncertain 0-1"},
+		{"the topic's age is just reached", "ab|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "lost 0-1"},
+		{"the topic's age is exceeded", "ab|cd", With{limit("retention.ms", "999"), After(3 * time.Second)}, "uncertain 0-1"},
+		{"the topic keeps nothing", "ab|cd", With{limit("retention.ms", "0")}, "uncertain 0-1"},
+		{"the topic keeps everything", "ab|cd", With{limit("retention.ms", "-1"), After(8 * day)}, "lost 0-1"},
+		{"the topic is only compacted", "ab|cd", With{limit("retention.bytes", "1"), compacted, After(8 * day)}, "lost 0-1"},
+		{"the rest has the topic's size", "ab|cd", With{limit("retention.bytes", "1146")}, "uncertain 0-1"},
+		{"the rest is smaller", "ab|cd", With{limit("retention.bytes", "1147")}, "lost 0-1"},
+		{"the topic keeps no bytes", "ab|cd", With{limit("retention.bytes", "0")}, "uncertain 0-1"},
+		{"retention leaves no such name", "ab|cd", With{Suffix(".bak", "0.log"), Remove("0.*index"), After(8 * day)}, "lost 0-1"},
+
+		{"a snapshot dates the last lost record", "a*|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "uncertain 0-1"},
+		{"it dates an earlier record", "*b|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "lost 0-1"},
+		{"it dates a marker", "A+|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "uncertain 0-1"},
+		{"nothing dates the records", "ab|", With{firstIsGone}, "doubtful 0-1"},
+		{"nothing dates them, but they never expire", "ab|", With{limit("retention.ms", "-1")}, "lost 0-1"},
+		{"only the snapshot dates them", "a*|", With{firstIsGone}, "lost 0-1"},
+		{"damage hides their age", "ab|", With{firstIsGone, Zeros("2.log", 100)}, "lost 0-1"},
+
+		{"a segment has outlived the default", "ab|c|d|e", With{firstIsGone, laterRoll(8 * day), After(9 * day)}, "lost 0-1"},
+		{"it has done so by only an hour", "ab|c|d|e", With{firstIsGone, laterRoll(7*day + time.Hour), After(9 * day)}, "doubtful 0-1"},
+		{"it has outlived a known limit", "ab|c|d|e", With{limit("retention.ms", "1000"), laterRoll(8 * day), After(9 * day)}, "uncertain 0-1"},
+	}.check(t, findings)
+}
+
+// A broker splits a segment whose offsets overflow, and names each part after its first batch.
+func TestASplitSegment(t *testing.T) {
+	overflow := With{firstIsGone, Write("2147483648.log", batchtest.OneRecord(1<<31)), Remove(CleanerOffsets)}
+	rows{
+		{"the snapshot has no producers", "ab|c", overflow, "uncertain 0-1"},
+		{"the broker has rolled after a producer's batch", "a*|c", overflow, "lost 0-1"},
+	}.check(t, findings)
+}
+
+func TestWhichBeginningsAreOnlyPresumed(t *testing.T) {
+	rows{
+		{"a loss", "ab|cd", With{firstIsGone}, ""},
+		{"a guess about retention", "ab|cd", With{firstIsGone, After(8 * day)}, "expired 0-1"},
+		{"a guess about tiering with ZooKeeper", "ab|cd", With{firstIsGone, LogStart(1), usesTiering}, "remote 1-1"},
+		{"the metadata log would answer that", "ab|cd", With{firstIsGone, LogStart(1), Formatted}, ""},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		switch state := stateOf(c, d, evidence.Known{}); {
+		case state.PresumedExpired != nil:
+			return "expired " + spans(state.PresumedExpired)
+		case state.PresumedRemote != nil:
+			return "remote " + spans(state.PresumedRemote)
+		}
+		return ""
+	})
+}
+
+// A running broker may be between deleting a segment and writing its epochs, so the loss must last.
+func TestABeginningBesideARunningBroker(t *testing.T) {
+	rows{
+		{"nothing explains it", "ab|cd", With{firstIsGone, Running}, "then lost 0-1"},
+		{"the retention is a guess", "ab|cd", With{firstIsGone, After(8 * day), Running}, "then doubtful 0-1"},
+		{"only the broker's default is a guess", "ab|cd", With{KRaft(0), firstIsGone, After(8 * day), Running}, ""},
+		{"the topic may be tiered", "ab|cd", With{firstIsGone, LogStart(1), Formatted, Running}, ""},
+		{"the topic is tiered", "ab|cd", With{firstIsGone, LogStart(1), usesTiering, Running}, ""},
+		{"indexes prove it at once", "ab|cd", With{Remove("0.log"), Running}, "lost 0-1"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		state := stateOf(c, d, evidence.Known{})
+		if state.SuspectedBeginning == nil {
+			return describe(state.Findings)
+		}
+		_, added := d.WithConfirmedBeginning(firstPartition(c, d), state)
+		return describe(state.Findings) + "then " + describe(added)
+	})
+}
+
+func TestStillBeginsLate(t *testing.T) {
+	for _, row := range []struct {
+		name  string
+		later Change
+		want  bool
+	}{
+		{"nothing has changed", With{}, true},
+		{"the broker has moved the epoch", Epochs(2), false},
+		{"it has emptied the epochs", Epochs(), false},
+		{"it has moved the log start", LogStart(1), false},
+		{"it has deleted another segment", Remove("2.*"), false},
+		{"the topic was created again", Write("t-0/partition.metadata", batchtest.PartitionMetadata(TopicID("new"))), false},
+	} {
+		c := Changed(t, "ab|cd|ef", firstIsGone, Running)
+		state := stateOf(c, firstDir(c), evidence.Known{})
+		c.Apply(row.later)
+		if got := state.StillBeginsLate(firstPartition(c, firstDir(c))); got != row.want {
+			t.Errorf("%s: got %t", row.name, got)
+		}
+	}
+}
+
+// withUploads checks a tiered replica, whose __remote_log_metadata lists only these uploads.
+func withUploads(uploads ...remotelog.Segment) func(*Cluster, *evidence.Dir) string {
+	catalog := remotelog.Catalog{Segments: uploads, Complete: offsets.Between(0, 100)}
+	return func(c *Cluster, d *evidence.Dir) string {
+		s := c.Open()
+		tiered := evidence.NewDir(d.Listing, evidence.Setup{
+			Clusters:   evidence.Clusters{d.Cluster},
+			Compaction: s.Compaction,
+			Settings: func(*logdir.Partition) evidence.Settings {
+				return evidence.Settings{TopicKnown: true, Retention: evidence.Retention{Deletes: true, Tiered: true}}
+			},
+			Bounds: func(p *logdir.Partition) tier.Range {
+				return tier.NewRange(tier.Setting{On: true}, 0, p.FirstBase(), catalog)
+			},
+		})
+		return findings(c, tiered)
+	}
+}
+
+func upload(first, last int64, epoch int32) remotelog.Segment {
+	return remotelog.Segment{Offsets: offsets.Span{First: first, Last: last}, Epochs: []statefile.EpochEntry{{Epoch: epoch}}}
+}
+
+// The offsets 2 and 3 were uploaded.
+func TestTheBeginningOfATieredLog(t *testing.T) {
+	rows{
+		{"only they are gone", "~~cd|ef", With{KRaft(0), Remove("2.*"), LogStart(2), Epochs(2)}, ""},
+		{"their indexes are left", "~~cd|ef", With{KRaft(0), Remove("2.log")}, ""},
+		{"earlier ones are gone too", "ab|cd|ef", With{KRaft(0), firstIsGone, Remove("2.*")}, "lost 0-1"},
+		{"a later one is gone too", "~~cd|e|f", With{KRaft(0), Remove("2.*", "4.*")}, "lost 4-4"},
+		{"indexes prove a part of the later ones", "~~cd|e|fg|h", With{KRaft(0), Remove("2.*", "4.*", "5.log")}, "lost 4-6"},
+		{"both earlier and later ones are gone", "ab|cd|ef|g", With{KRaft(0), firstIsGone, Remove("2.*", "4.log")}, "lost 0-1, lost 4-5"},
+		{"a running broker may just have uploaded it", "~~cd|e|f", With{KRaft(0), Remove("2.*", "4.*"), Running}, ""},
+	}.check(t, withUploads(upload(2, 3, 0)))
+}
+
+// Kafka only uploads committed records. The offsets 0 to 2 were uploaded in the epoch 0.
+func TestAnUploadPastTheEnd(t *testing.T) {
+	outOfSync := State(cluster.Partition{Replicas: []int32{0, 1}, ISR: []int32{1}, Leader: 1})
+	rows{
+		{"the log has them", "abc", With{KRaft(0)}, ""},
+		{"the replica is in sync", "ab", With{KRaft(0)}, "lost 2-2"},
+		{"the replica is out of sync", "ab", With{KRaft(0, 1), outOfSync}, ""},
+		{"an unclean election has replaced them", "a/b", With{KRaft(0)}, ""},
+		{"the log has no epochs", "ab", With{KRaft(0), noEpochs}, ""},
+		{"the log is empty", "", With{KRaft(0), Epochs(0)}, ""},
+		{"a future replica is still being filled", "ab", With{KRaft(0), Suffix(Future, "t-0")}, ""},
+		{"the broker is running", "ab", With{KRaft(0), Running}, ""},
+	}.check(t, withUploads(upload(0, 2, 0)))
+
+	deleted := upload(0, 2, 0)
+	deleted.Deleted = true
+	rows{{"the upload was deleted", "ab", With{KRaft(0)}, ""}}.check(t, withUploads(deleted))
+}
+
+// The commands that read single segments only ask for a proof if one of these functions suspects a loss.
+func TestSuspectedGaps(t *testing.T) {
+	onlyIndexes := With{Checkpointed(2), noSnapshots}
+	rows{
+		{"a complete log", "ab", nil, ""},
+		{"the next log follows", "ab|cd", nil, ""},
+		{"the next log begins later", "ab.|d", nil, "after"},
+		{"retention has deleted the beginning", "~~cd", nil, ""},
+		{"an epoch begins earlier", "ab|cd", With{firstIsGone}, "before"},
+		{"an index begins earlier", "ab|cd", With{Remove("0.log"), noEpochs}, "before"},
+		{"a checkpoint is past the end", "ab", With{HighWatermark(3)}, "after"},
+		{"the offset index is past the end", "abc", With{Cut(2), onlyIndexes, Empty("0.timeindex")}, "after"},
+		{"the time index is past the end", "abc", With{Cut(2), onlyIndexes, Empty("0.index")}, "after"},
+		{"preallocated indexes of an empty log", "", With{Zeros("0.index", 80), Zeros("0.timeindex", 120)}, ""},
+		{"the newest log is gone", "ab|", With{Remove("2.log")}, "after"},
+		{"a running broker may have appended", "ab", With{HighWatermark(3), Running}, ""},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		p := firstPartition(c, d)
+		base := p.NextBaseOffset(-1)
+		if _, exists := evidence.GapBefore(p, base); exists {
+			return "before"
+		}
+		if _, exists := evidence.GapAfter(p, base, stateOf(c, d, evidence.Known{}).SegmentEnds[base].NextOffset); exists {
+			return "after"
+		}
+		return ""
+	})
+}
+
+// The gap has the offsets 2 and 3.
+func TestIsLeftByCleaner(t *testing.T) {
+	rows{
+		{"the cleaner has passed it", "ab..|<e", nil, "true"},
+		{"it has only reached its last offset", "ab.<.|e", nil, "false"},
+		{"the operator rules compaction out", "ab..|<e", With{Policy(evidence.PolicyDelete)}, "false"},
+		{"the log is empty", "....|<e", nil, "false"},
+		{"an index reaches into it", "abc.|<e", With{Cut(2)}, "false"},
+		{"it has the indexes of a missing log", "ab|cd|<e", With{Remove("2.log")}, "false"},
+		{"no segment follows", "ab..<", nil, "false"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		p := firstPartition(c, d)
+		return fmt.Sprint(evidence.IsLeftByCleaner(p, &p.Segments[0], offsets.Span{First: 2, Last: 3}, c.Open().Compaction(p)))
+	})
+}
