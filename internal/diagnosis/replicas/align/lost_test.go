@@ -89,6 +89,9 @@ func draw(t *testing.T, picture string, pace, oneBatchTo int64) string {
 	return writeReplica(t, segments, log.CleanerOffset)
 }
 
+// Describe is for the tests outside the package.
+var Describe = describe
+
 // describe shows an account as "lost 2-3 unproved 2-3", or "ok".
 func describe(a Difference) string {
 	var words []string

@@ -1,0 +1,81 @@
+package intact_test
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/heal"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/intact"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func made(b batchtest.Batch) *intact.Entry { return intact.Made(b.Encode()) }
+
+// The cleaner keeps the offsets and the producer of a batch (MemoryRecords.filterTo).
+func TestWhichBatchesAgree(t *testing.T) {
+	a, b := batchtest.KV("a", "1"), batchtest.KV("b", "2")
+	full, other, emptied := batchtest.NewBatch(5, 1, a, b), batchtest.NewBatch(5, 1, b, a), batchtest.EmptyBatch(5, 1, 1)
+	for _, row := range []struct {
+		name      string
+		x, y      batchtest.Batch
+		cleanedTo int64
+		want      bool
+	}{
+		{"the same bytes", full, full, 0, true},
+		{"other records", full, other, 5, false},
+		{"other records below the cleaner's offset", full, other, 6, true},
+		{"other offsets", full, batchtest.NewBatch(6, 1, a, b), 0, false},
+		{"the cleaner has emptied one", full, emptied, 0, true},
+		{"the emptied one has other offsets", full, batchtest.EmptyBatch(5, 2, 1), 0, false},
+		{"the emptied one has another producer", full, emptied.WithProducer(7, 0, 0), 0, false},
+	} {
+		x, y := made(row.x), made(row.y)
+		if x.Agrees(y, row.cleanedTo) != row.want || y.Agrees(x, row.cleanedTo) != row.want {
+			t.Errorf("%s: want %t in both directions", row.name, row.want)
+		}
+	}
+}
+
+// Only a batch that is damaged on disk gives way, and only to a more reliable one.
+func TestWhichBatchesGiveWay(t *testing.T) {
+	healedBy := func(how string) *intact.Entry { return &intact.Entry{Healed: &intact.Healed{How: how}} }
+	untouched, unproved := new(intact.Entry), healedBy(heal.Unproved)
+	for _, row := range []struct {
+		name      string
+		batch, to *intact.Entry
+		want      bool
+	}{
+		{"an untouched batch", untouched, nil, false},
+		{"an unproved batch", unproved, nil, true},
+		{"an unproved batch, to rescued records", unproved, healedBy(heal.Records), true},
+		{"an unproved batch, to another one", unproved, healedBy(heal.Unproved), false},
+	} {
+		if got := row.batch.GiveWay(row.to); got != row.want {
+			t.Errorf("%s: got %t", row.name, got)
+		}
+	}
+	if healedBy(heal.Records).Proved() || !healedBy(heal.Bit).Proved() {
+		t.Error("only a broker's checksum proves a batch")
+	}
+}
+
+func TestOnlyTheTransactionLogGetsAnotherPlaceholder(t *testing.T) {
+	for directory, records := range map[string]int64{"t-0": 0, "__transaction_state-0": 1} {
+		e := intact.Made(evidence.Placeholder("t-0", 5, 0, 1))
+		if e.ReplaceUnsafePlaceholder(directory); e.Records != records {
+			t.Errorf("%s: the placeholder has %d records", directory, e.Records)
+		}
+	}
+}
+
+func TestRecentForgetsTheOldestBatch(t *testing.T) {
+	const remembered = 1024
+	at := func(offset int64) *intact.Entry { return intact.Made(batchtest.OneRecord(offset)) }
+	var recent intact.Recent
+	for offset := range int64(remembered + 1) {
+		recent.Add(&at(offset).Batch)
+	}
+	if recent.Has(&at(0).Batch) || !recent.Has(&at(1).Batch) || !recent.Has(&at(remembered).Batch) {
+		t.Errorf("it doesn't have exactly the last %d batches", remembered)
+	}
+}

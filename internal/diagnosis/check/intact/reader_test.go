@@ -1,0 +1,367 @@
+package intact_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/diagnosis/assess"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/intact"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestMain(m *testing.M) { fixture.Run(m) }
+
+// batchSize is that of each record in a picture.
+const batchSize = 573
+
+// rows are replicas of a broker that has crashed.
+type rows Rows
+
+// replica is the partition of a row, in a run.
+type replica struct {
+	*Cluster
+	store   *store.Store
+	listing *logdir.Partition
+	logs    []*intact.Log
+}
+
+func (all rows) check(t *testing.T, ask func(replica) string) {
+	Rows(all).Check(t, func(c *Cluster) string {
+		s := c.Open()
+		p, err := s.Dirs()[0].Partitions[0].Open()
+		c.Must(err)
+		return ask(replica{c, s, p, intact.Logs(p.Logs(), p)})
+	})
+}
+
+// read lists what a Reader returns and leaves out, in its order. A range that is left out has its reason and its offsets.
+func (r replica) read(o intact.Options) string {
+	var events []string
+	o.OnLeft = func(l *intact.Left) {
+		text := l.Reason
+		if l.FirstOffset >= 0 {
+			text += fmt.Sprintf(" %d-%d", l.FirstOffset, l.LastOffset)
+		}
+		events = append(events, text)
+	}
+	for e, err := range intact.Read(r.Context(), r.logs, o) {
+		if err != nil {
+			events = append(events, "fails")
+			continue
+		}
+		text := fmt.Sprint(e.First)
+		if e.Healed != nil {
+			text += " by " + e.Healed.How
+		}
+		if e.Moved {
+			text += " moved"
+		}
+		if e.AfterLoss {
+			text += " after loss"
+		}
+		events = append(events, text)
+	}
+	return strings.Join(events, ", ")
+}
+
+func readWith(o intact.Options) func(replica) string {
+	return func(r replica) string { return r.read(o) }
+}
+
+// where lists the offsets of the batches for which something holds, once the Reader has seen the whole log.
+func where(o intact.Options, holds func(*intact.Entry) bool) func(replica) string {
+	return func(r replica) string {
+		reader := intact.NewReader(r.Context(), r.logs, o)
+		defer reader.Close()
+		var found []int64
+		for _, e := range drain(r, reader) {
+			if holds(e) {
+				found = append(found, e.First)
+			}
+		}
+		return fmt.Sprint(found)
+	}
+}
+
+func drain(r replica, reader *intact.Reader) (all []*intact.Entry) {
+	for {
+		e, err := reader.Next()
+		r.Must(err)
+		if e == nil {
+			return all
+		}
+		all = append(all, e)
+	}
+}
+
+// stored rewrites the first log with its batches in another order.
+func stored(order ...int) Change {
+	return Do(func(c *Cluster) {
+		batches := slices.Collect(slices.Chunk(c.Read(c.Path("0.log")), batchSize))
+		var log []byte
+		for _, i := range order {
+			log = append(log, batches[i]...)
+		}
+		c.Apply(Write("0.log", log), Empty("0.*index"))
+	})
+}
+
+// garble replaces the batch at an offset by bytes that are no batch.
+func garble(offset int64) Change {
+	return Edit(offset, func(b []byte) { copy(b, batchtest.Noise(1, len(b))) })
+}
+
+// nothingElse takes away the files that could confirm an offset.
+var nothingElse = With{Remove("t-0/*.snapshot"), Empty("t-0/*index"), Checkpointed(None)}
+
+func TestWhatAReaderLeavesOut(t *testing.T) {
+	rows{
+		{"nothing", "ab|c", nil, "0, 1, 2"},
+		{"a gap is no fault", "a.c|d", nil, "0, 2, 3"},
+		{"a wrong checksum", "abc", With{Corrupt(1)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
+		{"two wrong checksums", "abcd", With{Corrupt(1), Corrupt(2)}, "0, batch-crc-mismatch 1-1, batch-crc-mismatch 2-2, 3 after loss"},
+		{"one at the end of each log", "ab|cd|e", With{Corrupt(1), Corrupt(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, batch-crc-mismatch 3-3, 4 after loss"},
+		{"the neighbours correct a damaged header", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
+		{"zeros", "abcd", With{Zero(1), Zero(2)}, "0, log-zero-hole 1-2, 3 after loss"},
+		{"a zeroed first batch", "abc", With{Zero(0)}, "log-zero-hole 0-0, 1 after loss, 2"},
+		{"a torn end of a closed log", "abc|d", With{Tear(1)}, "0, log-torn-tail 1-2, 3 after loss"},
+		{"a torn end of the newest log", "ab", With{Tear(1)}, "0, log-torn-tail 1-1"},
+		{"a running broker is writing there", "ab", With{Tear(1), nothingElse, Running}, "0, being-written 1-1"},
+		{"a log that can't be opened", "a|b|c", With{Unreadable("1.log")}, "0, io-error, 2 after loss, fails"},
+
+		{"a batch is there twice", "abc", With{stored(0, 1, 1, 2)}, "0, 1, duplicate 1-1, 2"},
+		{"two batches were swapped", "abcd", With{stored(0, 2, 1, 3)}, "0, 1 moved, 2, 3"},
+		{"damage follows the swapped batches", "abcdef", With{stored(0, 2, 1, 3, 4, 5), Corrupt(4)}, "0, 1 moved, 2, 3, batch-crc-mismatch 4-4, 5 after loss"},
+		{"an offset is too high", "abc", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss"},
+		{"an offset is too low", "abcde", With{Shift(3, 0)}, "0, 1, 2, out-of-place 3-3, 4 after loss"},
+		{"an offset is below its segment", "a.|cde", With{Shift(3, 1)}, "0, 2, out-of-place 3-3, 4 after loss"},
+		{"a log repeats a batch of the previous one", "a|b", With{Copy("0.log", "1.log"), Append("1.log", batchtest.OneRecord(1))}, "0, duplicate 0-0, 1"},
+		{"the last offset is too high", "ab", With{Shift(1, 4097)}, "0, out-of-place 1-1"},
+		{"a repair's placeholder may follow a gap", "a", With{Append("0.log", evidence.Placeholder("t-0", 4097, 0, 1))}, "0, 4097"},
+	}.check(t, readWith(intact.Options{}))
+}
+
+// With an Assessor, the end of a log is no loss if sanity-check passes it.
+func TestAnEndThatIsExpectedAfterACrash(t *testing.T) {
+	unflushed := With{nothingElse, Checkpointed(1)}
+	rows{
+		{"a torn batch", "ab", With{Tear(1), unflushed}, "0, being-written 1-1"},
+		{"a torn batch after a shutdown", "ab", With{Tear(1), Stopped}, "0, log-torn-tail 1-1"},
+		{"a torn batch after damage", "abc", With{Corrupt(1), Tear(2), unflushed}, "0, batch-crc-mismatch 1-1, log-torn-tail 2-2"},
+		{"a wrong checksum", "abc", With{Corrupt(1), unflushed}, "0, batch-crc-mismatch 1-1, 2 after loss"},
+	}.check(t, func(r replica) string { return r.read(intact.Options{Assessor: assess.In(r.store)}) })
+}
+
+func epoch(offset int64, to uint32) Change {
+	return Edit(offset, func(b []byte) { binary.BigEndian.PutUint32(b[12:], to) })
+}
+
+func TestHealing(t *testing.T) {
+	rows{
+		{"a flipped bit", "abc", With{Flip(1)}, "0, 1 by bit, 2"},
+		{"the first batch", "ab", With{Flip(0)}, "0 by bit, 1"},
+		{"the last batch", "ab", With{Flip(1)}, "0, 1 by bit"},
+		{"two batches in a row", "abcd", With{Flip(1), Flip(2)}, "0, 1 by bit, 2 by bit, 3"},
+		{"more than a bit", "abc", With{Corrupt(1)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
+		{"damage precedes the healed batch", "abcd", With{Corrupt(1), Flip(2)}, "0, batch-crc-mismatch 1-1, 2 by bit after loss, 3"},
+		{"damage follows the healed batch", "abcd", With{Flip(1), Corrupt(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
+		{"damage is at that position of another log", "ab|cde", With{Corrupt(1), Flip(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, 3 by bit, 4"},
+		{"the healed batch is below its segment", "a.|cd", With{Flip(2), Shift(2, 1)}, "0, batch-crc-mismatch 2-2, 3 after loss"},
+
+		{"a bit of the base offset", "abc", With{Shift(1, 65)}, "0, 1 by bit, 2"},
+		{"two bits of the base offset", "abc", With{Shift(1, 97)}, "0, out-of-place 1-1, 2 after loss"},
+		{"a bit of both the offset and the value", "abc", With{Flip(1), Shift(1, 65)}, "0, out-of-place 1-1, 2 after loss"},
+		{"a bit of the leader epoch", "abc", With{epoch(1, 4)}, "0, 1 by bit, 2"},
+		{"two bits of the leader epoch", "abc", With{epoch(1, 5)}, "0, 1, 2"},
+		{"a new leader has written the rest", "a/bc", nil, "0, 1, 2"},
+		{"no batch precedes that epoch", "ab", With{epoch(0, 4)}, "0, 1"},
+		{"no batch follows that epoch", "ab", With{epoch(1, 4)}, "0, 1"},
+	}.check(t, readWith(intact.Options{Heal: true}))
+}
+
+// The batch at offset 1 has three records, and the second one is damaged in more than a bit.
+func TestBatchesThatNoChecksumConfirms(t *testing.T) {
+	value := strings.Repeat("v", 50)
+	withDamage := func(at int, next int64) With {
+		batch := batchtest.NewBatch(1, 1000, batchtest.KV("a", value), batchtest.KV("b", value), batchtest.KV("c", value)).Encode()
+		copy(batch[recordbatch.HeaderSize+58+at:], "\xff\xff\xff")
+		return With{Append("0.log", batch), Append("0.log", batchtest.OneRecord(next))}
+	}
+	inValue, inLength := withDamage(20, 4), withDamage(0, 4)
+	rows{
+		{"all its records can be read", "a", inValue, "0, batch-crc-mismatch 1-3, 4 after loss"},
+		{"one record can't be read", "a", inLength, "0, batch-crc-mismatch 1-3, 4 after loss"},
+	}.check(t, readWith(intact.Options{Heal: true}))
+	rows{
+		{"the caller accepts it unproved", "a", inValue, "0, 1 by unproved, batch-crc-mismatch 1-3, 4 after loss"},
+		{"it overlaps the next batch", "a", withDamage(20, 3), "0, batch-crc-mismatch 1-2, 3 after loss"},
+		{"it is the last batch", "ab", With{Edit(1, func(b []byte) { copy(b[100:], "damage") })}, "0, 1 by unproved, batch-crc-mismatch 1-1"},
+	}.check(t, readWith(intact.Options{Unproved: true}))
+	rows{
+		{"the caller rescues the other records", "a", inLength, "0, 1 by records, 4"},
+	}.check(t, readWith(intact.Options{Heal: true, Rescue: true}))
+}
+
+// The result says how the log ends, where its signs of compaction end, and how many batches healing would recover.
+func TestWhatAReaderSaysAtTheEnd(t *testing.T) {
+	rows{
+		{"an intact log", "ab|c", nil, "intact 0 0"},
+		{"it ends in damage", "ab", With{Corrupt(1)}, "damaged 0 0"},
+		{"a batch follows the damage", "abc", With{Corrupt(1)}, "intact 0 0"},
+		{"it ends with a wrong offset", "ab", With{Shift(1, 4097)}, "out of place 0 1"},
+		{"it ends with a duplicate", "ab", With{stored(0, 1, 1)}, "intact 0 0"},
+		{"a bit is flipped", "abc", With{Flip(1)}, "intact 0 1"},
+		{"a segment has a gap", "a.c.|e", nil, "intact 4 0"},
+		{"a segment has an emptied batch", "(A)b|c", nil, "intact 2 0"},
+		{"the gap is between segments", "a.|c", nil, "intact 0 0"},
+	}.check(t, func(r replica) string {
+		reader := intact.NewReader(r.Context(), r.logs, intact.Options{CountHealable: true})
+		defer reader.Close()
+		drain(r, reader)
+		end := "intact"
+		switch {
+		case reader.EndsDamaged():
+			end = "damaged"
+		case reader.EndsOutOfPlace():
+			end = "out of place"
+		}
+		return fmt.Sprint(end, " ", reader.GapsBelow(), " ", reader.Healable().Batches)
+	})
+}
+
+// The result has the batches before which a batch with the offset 3 may have been.
+func TestWhatDamageMayHide(t *testing.T) {
+	rows{
+		{"there is no damage", "ab..e", nil, "[]"},
+		{"the damaged batch had that offset", "a..de", With{Corrupt(3)}, "[4]"},
+		{"it had another offset", "ab..e", With{Corrupt(1)}, "[]"},
+		{"two damaged batches surround it", "ab..ef", With{Corrupt(1), Corrupt(4)}, "[5]"},
+		{"both are before it", "abc.e", With{Corrupt(1), Corrupt(2)}, "[]"},
+		{"the bytes are no batch", "ab..e", With{garble(1)}, "[4]"},
+		{"a damaged batch follows such bytes", "abc.e", With{garble(1), Corrupt(2)}, "[4]"},
+		{"the damaged header goes back", "abc.e", With{Corrupt(2), Shift(2, 1)}, "[4]"},
+		{"the damaged header reaches the next batch", "ab..e", With{Corrupt(1), Shift(1, 4)}, "[4]"},
+	}.check(t, where(intact.Options{MayBeCompacted: true}, func(e *intact.Entry) bool { return e.MayHide(3) }))
+}
+
+// Intact batches between two unrecognisable ranges may only be the value of a damaged record.
+func TestWhichBatchesAreUnproved(t *testing.T) {
+	rows{
+		{"garbage is on both sides", "abcde", With{garble(1), garble(3)}, "[2]"},
+		{"garbage is on one side", "abc", With{garble(1)}, "[]"},
+		{"complete batches are on both sides", "abcde", With{Corrupt(1), Corrupt(3)}, "[]"},
+		{"the checksum proves a correction", "abc", With{Flip(1)}, "[]"},
+	}.check(t, where(intact.Options{Heal: true}, func(e *intact.Entry) bool { return !e.Proved() }))
+}
+
+func TestGapsBesideABatch(t *testing.T) {
+	rows{
+		{"gaps on one side", "a.cd.fg", nil, "[]"},
+		{"gaps on both sides", "a.c.ef", nil, "[2]"},
+	}.check(t, where(intact.Options{MayBeCompacted: true}, (*intact.Entry).OffsetUnconfirmed))
+	rows{
+		{"a gap in a file", "a.c|d", nil, "[2]"},
+		{"a gap between files", "a.|cd", nil, "[]"},
+		{"damage", "abc", With{Corrupt(1)}, "[]"},
+	}.check(t, where(intact.Options{}, (*intact.Entry).AfterGap))
+}
+
+func TestReadingAPartOfALog(t *testing.T) {
+	rows{
+		{"the index leads to the offset", "ab|cdef", nil, "4, 5"},
+		{"the offset begins a segment", "ab|cd|ef", nil, "4, 5"},
+		{"the segment has no index", "ab|cdef", With{Remove("2.index")}, "2, 3, 4, 5"},
+		{"damage before the offset isn't read", "ab|cdef", With{Corrupt(0), Corrupt(2)}, "4, 5"},
+	}.check(t, readWith(intact.Options{From: 4}))
+	rows{
+		{"from a position", "abcd", nil, "2, 3"},
+		{"that batch is damaged", "abcd", With{Corrupt(2)}, "batch-crc-mismatch 2-2, 3 after loss"},
+	}.check(t, readWith(intact.Options{FromPosition: 2 * batchSize}))
+	rows{
+		{"the skipped batches are no gap", "abcd", nil, "[]"},
+	}.check(t, where(intact.Options{From: 2}, (*intact.Entry).AfterGap))
+	rows{
+		{"a batch reaches into a segment that isn't read", "abc|d", With{Rename("3.log", "2.log"), nothingElse}, "0, 1, out-of-place 2-2"},
+	}.check(t, func(r replica) string {
+		r.logs = intact.Logs(r.listing.Logs()[:1], r.listing)
+		return r.read(intact.Options{})
+	})
+}
+
+// The first log stands for a disk image, in which a search has found ranges of batches.
+func TestCarvedLogs(t *testing.T) {
+	type parts = [][2]int64 // positions
+	carved := func(logs ...parts) func(replica) string {
+		return func(r replica) string {
+			r.logs = nil
+			for _, log := range logs {
+				var ranges []intact.Range
+				for _, part := range log {
+					ranges = append(ranges, intact.Range{File: r.Path("0.log"), Position: part[0], EndPosition: part[1]})
+				}
+				r.logs = append(r.logs, intact.Carved(r.store.FS(), ranges))
+			}
+			return r.read(intact.Options{Heal: true, LookAhead: true})
+		}
+	}
+	rows{
+		{"one range", "abcd", nil, "1, 2"},
+		{"its last batch has a flipped bit", "abcd", With{Flip(2)}, "1, 2 by bit"},
+	}.check(t, carved(parts{{batchSize, 3 * batchSize}}))
+	rows{{"two ranges", "abcd", nil, "0, 2 after loss"}}.check(t, carved(parts{{0, batchSize}}, parts{{2 * batchSize, 3 * batchSize}}))
+	rows{{"a batch in two pieces", "ab", With{stored(1, 0, 1)}, "1"}}.check(t, carved(parts{{0, 100}, {2*batchSize + 100, 3 * batchSize}}))
+}
+
+// A repair takes these as evidence that no transaction marker was lost. The end is −1 unless the last batch is intact.
+func TestRemainsOf(t *testing.T) {
+	rows{
+		{"an intact log", "ab", nil, "0 damaged, end 2"},
+		{"an empty log", "", nil, "0 damaged, end -1"},
+		{"a damaged data batch", "abc", With{Corrupt(1)}, "1 damaged, end 3"},
+		{"it is the last one", "ab", With{Corrupt(1)}, "1 damaged, end -1"},
+		{"its offset is too high", "abc", With{Corrupt(1), Shift(1, 77)}, "0 damaged, end 3"},
+		{"its offset is too low", "abcd", With{Corrupt(2), Shift(2, 0)}, "0 damaged, end 4"},
+		{"a damaged marker", "A+c", With{Corrupt(1)}, "0 damaged, end 3"},
+		{"a marker with damaged attributes", "A+c", With{Edit(1, func(b []byte) { b[22] = 0 })}, "0 damaged, end 3"},
+		{"bytes that are no batch", "abc", With{garble(1)}, "0 damaged, end 3"},
+	}.check(t, func(r replica) string {
+		remains := intact.RemainsOf(r.Context(), r.listing.Segments[0].Log, 0)
+		return fmt.Sprintf("%d damaged, end %d", len(remains.Data), remains.End)
+	})
+}
+
+// The result has the batches up to offset 1, then those up to 4 after skipping 2, and the next one.
+func TestACursorReadsInPortions(t *testing.T) {
+	rows{
+		{"a longer log", "abcdef", nil, "0 1 | 3 4 | 5"},
+		{"a shorter log", "abcd", nil, "0 1 | 3 |"},
+		{"a log that can't be opened", "ab|c", With{Unreadable("2.log")}, "0 1 | | fails"},
+	}.check(t, func(r replica) string {
+		cursor := intact.NewCursor(intact.Read(r.Context(), r.logs, intact.Options{}))
+		defer cursor.Stop()
+		var words []string
+		for _, upTo := range []int64{1, 4} {
+			for e := range cursor.UpTo(upTo) {
+				words = append(words, fmt.Sprint(e.First))
+			}
+			words = append(words, "|")
+			cursor.SkipUpTo(2)
+		}
+		if next := cursor.Peek(); next != nil {
+			words = append(words, fmt.Sprint(next.First))
+		}
+		if cursor.Err != nil {
+			words = append(words, "fails")
+		}
+		return strings.Join(words, " ")
+	})
+}

@@ -1,0 +1,273 @@
+package align_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/intact"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/align"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// rows are clusters with one broker for each picture. The changes apply to the first one, or to the one that On names.
+type rows []struct {
+	name     string
+	replicas pictures
+	changes  With
+	want     string
+}
+
+type pictures = []string
+
+func (all rows) check(t *testing.T, ask func(*Cluster, *store.Store, []*logdir.Partition) string) {
+	for _, row := range all {
+		t.Run(row.name, func(t *testing.T) {
+			c := Changed(t, row.replicas[0])
+			for i, picture := range row.replicas[1:] {
+				c.Apply(Broker(i+1, picture))
+			}
+			c.Apply(row.changes)
+			s := c.Open()
+			var replicas []*logdir.Partition
+			for _, d := range s.Dirs() {
+				p, err := d.DirectoriesOf(logdir.PartitionDir{Topic: "t"})[0].Open()
+				c.Must(err)
+				replicas = append(replicas, p)
+			}
+			if got := ask(c, s, replicas); got != row.want {
+				t.Errorf("got %q, want %q", got, row.want)
+			}
+		})
+	}
+}
+
+// decisions notes by which rules a merge has chosen between replicas.
+type decisions []string
+
+func (d *decisions) Left(int, *intact.Left) {}
+
+func (d *decisions) Decided(decision *align.Decision) { *d = append(*d, decision.DecidedBy) }
+
+// merged draws the most compacted log that a merge finds, with ? for the gaps that may be a loss, and lists its decisions.
+func merged(c *Cluster, s *store.Store, replicas []*logdir.Partition) string {
+	p := align.Partition{DeleteRetentionMs: store.DefaultDeleteRetention.Milliseconds()}
+	for _, r := range replicas {
+		compaction := s.Compaction(r)
+		p.Replicas = append(p.Replicas, align.Replica{Path: r.Path, Logs: intact.Logs(r.Logs(), r), Listing: r, Compaction: compaction})
+		p.Policy = max(p.Policy, compaction.Policy)
+	}
+	c.Must(p.Trace(c.Context()))
+	var rules decisions
+	m := p.Merge(c.Context(), intact.Options{Heal: true}, &rules)
+	defer m.Close()
+	picture := ""
+	for {
+		e, err := m.Next()
+		c.Must(err)
+		if e == nil {
+			break
+		}
+		gap := "."
+		if from := int64(len(picture)); from < e.First && m.MayBeLost(from, e) {
+			gap = "?"
+		}
+		picture += strings.Repeat(gap, int(e.First)-len(picture))
+		e, err = m.Compact(e)
+		c.Must(err)
+		if e == nil {
+			picture += "."
+			continue
+		}
+		picture += string(c.Symbol(&e.Batch))
+		e.Release()
+	}
+	if m.TailDamaged() {
+		picture += "?"
+	}
+	return strings.Join(slices.Concat([]string{picture}, slices.Compact(rules)), " by ")
+}
+
+// placeholder replaces the first log by its first batch, and a repair's placeholder at an offset.
+func placeholder(offset int64) Change {
+	return With{Cut(1), Empty("0.*index"), Append("0.log", evidence.Placeholder("t-0", offset, 0, 1))}
+}
+
+var noEpochs = Remove("t-0/leader-epoch-checkpoint")
+
+func TestWhichBatchWinsAMerge(t *testing.T) {
+	rows{
+		{"equal replicas", pictures{"abc", "abc"}, nil, "abc"},
+		{"one lags", pictures{"a", "abc"}, nil, "abc"},
+		{"each has other damage", pictures{"abcd", "abcd"}, With{Corrupt(1), On("1", Corrupt(2))}, "abcd"},
+		{"both have the same damage", pictures{"abc", "abc"}, With{Corrupt(1), On("1", Corrupt(1))}, "a?c"},
+		{"both end in damage", pictures{"ab", "ab"}, With{Corrupt(1), On("1", Corrupt(1))}, "a?"},
+		{"the longer one ends in damage", pictures{"abc", "a"}, With{Corrupt(2)}, "ab?"},
+		{"a gap inside all files", pictures{"a.cd", "a.cd"}, nil, "a.cd"},
+		{"a gap between all files", pictures{"a.|cd", "a.|cd"}, nil, "a?cd"},
+		{"other gaps show compaction", pictures{"a.cd.|fg"}, nil, "a.cd.fg"},
+		{"the policy rules that out", pictures{"a.cd.|fg"}, With{Policy(evidence.PolicyDelete)}, "a.cd?fg"},
+		{"the cleaner has passed the gap", pictures{"1.|<34"}, nil, "1.34"},
+		{"the cleaner has stopped before it", pictures{"1<.|34"}, nil, "1?34"},
+		{"it has the indexes of a lost log", pictures{"1|2|<34"}, With{Remove("1.log")}, "1?34"},
+
+		{"a later leader has replaced records", pictures{"axy", "a/b"}, nil, "ab by leader-epoch"},
+		{"that leader outvotes two replicas", pictures{"ax", "ax", "a/b"}, nil, "ab by leader-epoch"},
+		{"only the batches show its epoch", pictures{"axy", "a/b"}, With{On("1", noEpochs)}, "ab by leader-epoch"},
+		{"no replica has its checkpoint", pictures{"axy", "a/b"}, With{noEpochs, On("1", noEpochs)}, "ab by leader-epoch"},
+		{"no record was written in the later epoch", pictures{"abc", "a/"}, nil, "abc"},
+		{"damage hides the records of that epoch", pictures{"ax", "a^/b"}, With{On("1", Tear(1))}, "a? by leader-epoch"},
+		{"its high watermark shows such records", pictures{"ax", "a/b"}, With{On("1", Cut(1))}, "a by leader-epoch"},
+		{"preallocated zeros show none", pictures{"ab", "a/"}, With{On("1", Zeros("0.log", 4096))}, "ab"},
+
+		{"the majority", pictures{"ax", "ab", "ab"}, nil, "ab by majority"},
+		{"a tie", pictures{"ax", "ab"}, nil, "ax by order"},
+		{"a tie after damage", pictures{"abx", "abc"}, With{Corrupt(1)}, "abc by undamaged"},
+		{"a tie with a corrected batch", pictures{"axc", "abc"}, With{Flip(1)}, "abc"},
+		{"a corrected batch has no vote", pictures{"abc", "axc", "axc"}, With{On("2", Flip(1))}, "abc by order"},
+		{"a real batch replaces a placeholder", pictures{"ab", "ab"}, With{placeholder(1)}, "ab"},
+		{"two placeholders don't outvote it", pictures{"ab", "ab", "ab"}, With{placeholder(1), On("1", placeholder(1))}, "ab"},
+		{"a placeholder before the other's log", pictures{"ab", "~~c"}, With{placeholder(1)}, "a_c"},
+	}.check(t, merged)
+}
+
+// No checksum covers a base offset, and in a compacted log a wrong one may fit into a gap.
+func TestTheSameBatchAtTwoOffsets(t *testing.T) {
+	rows{
+		{"a neighbour confirms one", pictures{"12...67|<8", "12...67|<8"}, With{Shift(1, 3), Empty("0.*index")}, "12...678 by undamaged"},
+		{"nothing confirms either", pictures{"1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "1...3.78 by order"},
+		{"the majority confirms one", pictures{"1.3...7|<8", "1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "1.3...78 by majority"},
+		{"the majority has the later one", pictures{"1...5.7|<8", "1...5.7|<8", "1...5.7|<8"}, With{Shift(4, 2), Empty("0.*index")}, "1...5.78 by majority"},
+		{"the other has the batches in between", pictures{"1...5.7|<8", "15345.7|8"}, With{Shift(4, 2), Empty("0.*index")}, "1.345.78 by undamaged"},
+	}.check(t, merged)
+}
+
+// Merging must not bring back what compaction has removed. A digit is a record with that key.
+func TestTheMostCompactedVersionIsKept(t *testing.T) {
+	rows{
+		{"a later value has replaced one", pictures{"121|3", ".21|<3"}, nil, ".213"},
+		{"the only value is lost", pictures{"123|4", ".23|<4"}, nil, "1234"},
+		{"no cleaner has reached the gap", pictures{"1|21|21|3", "1|<..|21|3"}, nil, "121213"},
+		{"the topic isn't compacted", pictures{"121|3", ".21|3"}, nil, "1213"},
+		{"a follower has fetched the gap", pictures{"2|131|<4", "2|<.31|4"}, nil, "2.314"},
+		{"the other was away for a tombstone", pictures{"12.3|<4", ".2.3|<4", ".2.3|<4"}, nil, ".2.34 by compaction"},
+		{"an aborted transaction", pictures{"A-1|2", "..1|<2"}, nil, "..12"},
+		{"the cleaner has emptied a batch", pictures{"A+a|2", "(A)+a|<2"}, nil, "_+a2"},
+
+		{"a filled-in value needs its tombstone", pictures{"123 1= |4", "123.|<4"}, With{On("1", Corrupt(0))}, "123=4"},
+		{"another key doesn't", pictures{"123 5= |4", "123.|<4"}, With{On("1", Corrupt(0))}, "123.4"},
+		{"a filled-in transaction needs its marker", pictures{"A2-|4", "A2.|<4"}, With{On("1", Corrupt(0))}, "A2-4"},
+		{"that marker may be lost", pictures{"A2-3|4", "A2.3|<4"}, With{Corrupt(2), On("1", Corrupt(0))}, "A2?34"},
+	}.check(t, merged)
+}
+
+// differences describes what Lost says about each replica.
+func differences(c *Cluster, s *store.Store, replicas []*logdir.Partition) string {
+	result, err := align.Lost(c.Context(), s, replicas)
+	if err != nil {
+		return "fails"
+	}
+	var texts []string
+	for _, d := range result.Replicas {
+		texts = append(texts, align.Describe(d))
+	}
+	return strings.Join(texts, ", ")
+}
+
+// These rows need more than the pictures of TestLost. A record is a second younger than the one before it.
+func TestLostBesideOtherFiles(t *testing.T) {
+	onlyTwo := With{KRaft(0, 1), On("1", Formatted)}
+	rows{
+		{"a single replica", pictures{"1.3|<4"}, nil, "ok"},
+		{"a log can't be read", pictures{"12|3", "12|<3"}, With{Unreadable("0.log")}, "fails"},
+		{"a damaged batch", pictures{"123|4", "123|<4"}, With{Corrupt(1)}, "damaged 1-1, ok"},
+		{"a batch that can be corrected", pictures{"123|4", "123|<4"}, With{Flip(1)}, "damaged 1-1, ok"},
+		{"a damaged end", pictures{"123", "12|<34"}, With{Corrupt(2)}, "ok, ok"},
+		{"a log is gone, but not its indexes", pictures{"1|2|<3", "1|2|3"}, With{Remove("1.log")}, "damaged 1-1, ok"},
+		{"the broker was deleting that log", pictures{"1|2|<3", "1|2|3"}, With{Suffix(".deleted", "1.log")}, "ok, ok"},
+		{"only an empty log follows the gap", pictures{"1.|<", "12|3"}, nil, "lost 1-1, ok"},
+		{"the log ends before that record", pictures{"1|<", "1|23"}, nil, "ok, ok"},
+		{"damage precedes the empty log", pictures{"12.|<", "123|4"}, With{Corrupt(1)}, "ok, ok"},
+		{"the record is below the log start", pictures{".23|<4", "123|4"}, With{LogStart(1)}, "ok, ok"},
+		{"the record is at the log start", pictures{"1.3|<4", "123|4"}, With{LogStart(1)}, "lost 1-1, ok"},
+		{"retention has deleted the first segment", pictures{"1|2|<3", "1|2|3"}, With{Remove("0.*")}, "ok, ok"},
+		{"no retention applies", pictures{"1|2|<3", "1|2|3"}, With{KRaft(0, 1), TopicConfig("cleanup.policy", "compact"), Remove("0.*")}, "lost 0-0, ok"},
+		{"the other has a placeholder there", pictures{"1.|<3", "12"}, With{On("1", placeholder(1))}, "ok, ok"},
+		{"a batch is at two offsets", pictures{"1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "differs 4-4, differs 2-2"},
+		{"the majority has its offset", pictures{"1.3...7|<8", "1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "differs 4-4, ok, ok"},
+
+		{"the metadata shows that no third cleaner exists", pictures{"1|<.32|4", "1|232|4"}, onlyTwo, "lost 1-1, ok"},
+		{"the cleaner was interrupted", pictures{"1|<.32|4", "1|232|4"}, With{onlyTwo, Write("1.log.cleaned", "")}, "ok, ok"},
+		{"only an index is left over", pictures{"1|<.32|4", "1|232|4"}, With{onlyTwo, Write("1.index.deleted", "")}, "lost 1-1, ok"},
+		{"the cleaner may be at work", pictures{"1|<.32|4", "1|232|4"}, With{onlyTwo, Running}, "ok, ok"},
+		{"an emptied batch shows a further cleaner", pictures{"1|<.(A)+2|4", "1|2(A)+2|4"}, onlyTwo, "ok, ok"},
+
+		{"the holder's damage may hide a replacement", pictures{".2.4|<5", "1234|5"}, With{On("1", Corrupt(2))}, "ok, ok"},
+		{"it can't hide three", pictures{"....5|<6", "12345|6"}, With{On("1", Corrupt(3))}, "lost 0-2, ok"},
+		{"no cleaner has reached that gap", pictures{"1|<.|3.5|6", "1|2|345|<6"}, With{Remove("1.*"), On("1", Corrupt(3))}, "lost 1-1 unproved 1-1, ok"},
+		{"a backup lacks what a later cleaning has kept", pictures{"1.|3.5|6", "12|345|<6"}, With{Remove(CleanerOffsets), On("1", Corrupt(3))}, "lost 1-1 unproved 1-1, ok"},
+		{"that cleaning isn't later", pictures{"1.|3.5|6", "12|<345|6"}, With{Remove(CleanerOffsets), On("1", Corrupt(3))}, "ok, ok"},
+
+		{"a record of a former leader", pictures{"1./3|<4", "1^2"}, nil, "ok, ok"},
+		{"its high watermark shows that it was committed", pictures{"1./3|<4", "12"}, nil, "lost 1-1, ok"},
+		{"its replica has followed the new leader", pictures{"1./3|<4", "1^2/3"}, nil, "lost 1-1, ok"},
+		{"the holder has missed the start of an epoch", pictures{".2/.3|<4", "12./3|<4"}, nil, "ok, deleted 0-0"},
+		{"it has that start", pictures{".2/.3|<4", "12/.3|<4"}, nil, "lost 0-0 unproved 0-0, ok"},
+	}.check(t, differences)
+}
+
+func TestLostTransactions(t *testing.T) {
+	rows{
+		{"a committed record", pictures{".+1|<2", "A+1|2"}, nil, "lost 0-0, ok"},
+		{"an aborted record", pictures{".-1|<2", "A-1|2"}, nil, "ok, ok"},
+		{"the marker of a record that is there", pictures{"A.1|<2", "A+1|2"}, nil, "lost 1-1, ok"},
+		{"both are gone after an abort", pictures{"..1|<2", "A-1|2"}, nil, "ok, ok"},
+		{"that record is before its log", pictures{"~.1|<2", "A+1|2"}, nil, "ok, ok"},
+		{"that marker is below the log start", pictures{"A.1|<2", "A+1|2"}, With{LogStart(2)}, "ok, ok"},
+		{"the holder's damage may hide the abort", pictures{"..1.2|<3", "A-1+2|3"}, With{On("1", Corrupt(1))}, "ok, ok"},
+		{"one vacant offset may have been an abort", pictures{"...+1|<2", " A=x  B=x .+1|2"}, nil, "lost 0-1 unproved 0-1, ok"},
+	}.check(t, differences)
+}
+
+// Both replicas have one batch with one record, which differs in a single field.
+func TestRecordsThatDiffer(t *testing.T) {
+	const differ = "differs 0-0, differs 0-0"
+	with := func(timestamp int64, key, value []byte, headers ...batchtest.Header) Change {
+		return Write("0.log", batchtest.NewBatch(0, timestamp, batchtest.Record{Key: key, Value: value, Headers: headers}).Encode())
+	}
+	empty, x := []byte{}, []byte("x")
+	against := func(other Change) With { return With{with(1, empty, empty), On("1", other)} }
+	two := pictures{"a|<b", "a|<b"}
+	rows{
+		{"none", two, against(with(1, empty, empty)), "ok, ok"},
+		{"the timestamp", two, against(with(2, empty, empty)), differ},
+		{"the key", two, against(with(1, x, empty)), differ},
+		{"a null key", two, against(with(1, nil, empty)), differ},
+		{"the value", two, against(with(1, empty, x)), differ},
+		{"a null value", two, against(with(1, empty, nil)), differ},
+		{"a header", two, against(with(1, empty, empty, batchtest.Header{Key: "x"})), differ},
+	}.check(t, differences)
+}
+
+// Only the offsets 0 to 3 are sampled.
+func TestWhichRecordsSurvive(t *testing.T) {
+	rows{
+		{"the latest values", pictures{"1213|4"}, nil, "[1 2 3]"},
+		{"the newest segment replaces one", pictures{"12|1"}, nil, "[1]"},
+		{"later offsets", pictures{"123456|7"}, nil, "[0 1 2 3]"},
+		{"a tombstone", pictures{"12 1= |4"}, nil, "[1]"},
+		{"a committed transaction", pictures{"A+|4"}, nil, "[0]"},
+		{"an aborted transaction", pictures{"aA-|4"}, nil, "[0]"},
+		{"lost records may have replaced them", pictures{"12|3"}, With{placeholder(1)}, "[]"},
+	}.check(t, func(c *Cluster, _ *store.Store, replicas []*logdir.Partition) string {
+		survivors, err := align.Survivors(c.Context(), intact.Logs(replicas[0].Logs(), replicas[0]), offsets.Between(0, 4))
+		c.Must(err)
+		return fmt.Sprint(survivors)
+	})
+}
