@@ -71,7 +71,9 @@ a log dir that contains _schemas-0, or in a file with the registry's response to
 GET /schemas?deleted=true. --decode auto and --only-undecodable look for
 _schemas-0 next to the partition. Without a registry, give --value-schema or
 --key-schema an .avsc or .proto file, a directory of such files, or a descriptor
-set. Repeat the flag for each version of the schema, newest first.`,
+set. Repeat the flag for each version of the schema, newest first. If the bytes
+don't show whether records are in a registry's frame, a warning asks for
+--value-framing or --key-framing.`,
 		examples: `
   kafsck dump --print-data-log 00000000000000000000.log
   kafsck dump --tail 10 -f table orders-0             # the last ten records

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/internal/segments/dump"
+	"github.com/kafsck/kafsck/internal/segments/dump/schemas"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -65,8 +66,10 @@ func (o *dumpFlags) declare(f *flagSet) {
 	f.paths(&o.Schemas, "schemas", "decode records with a registry's schemas at `PATH`; may be repeated", "json")
 	f.paths(&o.ValueSchema.Paths, "value-schema", "decode values with the Avro or Protobuf schema at `PATH`; repeat it for each version", schemaExtensions...)
 	f.name(&o.ValueSchema.Type, "value-type", "the `NAME` of the values' record or message, if the schema has several")
+	f.choice(&o.ValueFraming, "value-framing", "the `FRAME` of all values, if their bytes don't show it: registry or none", schemas.Framed, schemas.Unframed)
 	f.paths(&o.KeySchema.Paths, "key-schema", "like --value-schema, for keys: the schema at `PATH`", schemaExtensions...)
 	f.name(&o.KeySchema.Type, "key-type", "like --value-type, for keys: the `NAME` of their type")
+	f.choice(&o.KeyFraming, "key-framing", "like --value-framing, for keys: their `FRAME`", schemas.Framed, schemas.Unframed)
 	f.number(&o.offset, "offset", "print the record at `OFFSET`; exit with 4 if there is none")
 	f.number(&o.FromOffset, "from-offset", "start at `OFFSET` (uses the log's index)").between(math.MinInt64, math.MaxInt64)
 	f.number(&o.ToOffset, "to-offset", "stop after `OFFSET`")

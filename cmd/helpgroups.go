@@ -55,7 +55,9 @@ var flagGroups = map[string][]helpGroup{
 			"producer-id", "committed", "skip-damaged", "only-damaged", "only-undecodable",
 		}},
 		{"Choose what to print", []string{"print-data-log", "deep-iteration", "skip-record-metadata", "kcat-json", "summary", "hex"}},
-		{"Decode keys and values", []string{"decode", "schemas", "value-schema", "value-type", "key-schema", "key-type", "value-format"}},
+		{"Decode keys and values", []string{
+			"decode", "schemas", "value-schema", "value-type", "value-framing", "key-schema", "key-type", "key-framing", "value-format",
+		}},
 		{"Other flags of kafka-dump-log.sh", []string{
 			"files", "verify-index-only", "index-sanity-check", "max-bytes", "max-message-size", "key-decoder-class",
 			"value-decoder-class", "offsets-decoder", "transaction-log-decoder", "cluster-metadata-decoder",

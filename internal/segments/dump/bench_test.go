@@ -101,8 +101,9 @@ func BenchmarkSchemas(b *testing.B) {
 	}
 }
 
-// BenchmarkPlainRecords dumps 200 MB of records with their schema file, and the same records with a registry's frame
-// in turn. Plain records should take no more CPU time than framed ones.
+// BenchmarkPlainRecords dumps 200 MB of records with their schema file, and in turn the same records in a registry's frame,
+// with the registry and with the file. Plain records should take no more CPU time than the registry does. Framed ones with the
+// file must also be tried without their frame, and should take at most 1.3 times as much.
 func BenchmarkPlainRecords(b *testing.B) {
 	const payment = `syntax = "proto3"; import "google/protobuf/timestamp.proto";
 		message Payment { message Money { string currency = 1; int32 cents = 2; }
@@ -147,10 +148,13 @@ func BenchmarkPlainRecords(b *testing.B) {
 				}
 				return float64(cpuTime()-before) / float64(count)
 			}
-			var ofPlain, ofFramed float64
+			var ofPlain, ofFramed, ofFramedWithFile float64
 			for b.Loop() {
-				ofPlain, ofFramed = ofPlain+cpu(plainPath, &plain), ofFramed+cpu(framedPath, &framed)
+				ofPlain += cpu(plainPath, &plain)
+				ofFramed += cpu(framedPath, &framed)
+				ofFramedWithFile += cpu(framedPath, &plain)
 			}
+			b.ReportMetric(ofFramedWithFile/ofFramed, "x-framed-with-file")
 			b.ReportMetric(ofPlain/float64(b.N), "cpu-ns/record")
 			b.ReportMetric(ofPlain/ofFramed, "x-framed")
 		})

@@ -19,16 +19,19 @@ type decoding struct {
 	schemas schemas.Sources // the schemas for a topic that isn't internal; may be empty
 	name    string          // the name of that topic
 
-	// rawSides are the sides whose contents the dump needs, but that it has no schemas for; see frames.go.
-	rawSides side
 	// lacksRegistry means that the user has asked for the schemas of a registry, but none were found.
 	lacksRegistry bool
 }
 
-// decodes reports whether keys and values are more than bytes.
-func (d *decoding) decodes() bool { return d.topic != topics.None || d.hasSchemas() }
+// decodes reports whether records go through a decoder, which gives them a text or an error.
+func (d *decoding) decodes() bool {
+	return d.givesText() || d.schemas.Keys.LeastSize > 0 || d.schemas.Values.LeastSize > 0
+}
 
-func (d *decoding) hasSchemas() bool { return d.schemas != schemas.Sources{} }
+// givesText reports whether keys and values may be more than their bytes.
+func (d *decoding) givesText() bool {
+	return d.topic != topics.None || d.schemas.Key != nil || d.schemas.Value != nil || d.schemas.Registry != nil
+}
 
 // internalTopicOf returns the internal topic that a file belongs to, or None. A KRaft checkpoint always holds cluster
 // metadata.
@@ -40,7 +43,7 @@ func internalTopicOf(e *logdir.Entry) topics.Topic {
 }
 
 // decodingOf chooses how to decode a file.
-func (r *run) decodingOf(e *logdir.Entry) (d decoding, err error) {
+func (r *run) decodingOf(e *logdir.Entry, log *schemas.Log) (d decoding, err error) {
 	if !r.PrintData || !r.NeedsDecodedText() {
 		return d, nil
 	}
@@ -58,11 +61,10 @@ func (r *run) decodingOf(e *logdir.Entry) (d decoding, err error) {
 	if d.topic == topics.None && byDirectory == topics.None && r.DecodesWithSchemas() {
 		d.name = e.Partition().ParsedName.Topic
 		d.schemas, err = r.schemasOf(e.Partition())
-		d.lacksRegistry = r.UseSchemas && d.schemas.Registry == nil
+		d.lacksRegistry = d.schemas.Registry == r.registries.empty
 	}
-	if d.topic == topics.None && byDirectory == topics.None {
-		d.rawSides = r.rawSidesOf(&d)
-	}
+	d.schemas.Keys, d.schemas.Values = r.stated(r.KeyFraming, &r.KeyText), r.stated(r.ValueFraming, &r.ValueText)
+	d.schemas.Log = log
 	return d, err
 }
 
@@ -89,7 +91,7 @@ func (d decoded) failure() string {
 // hasContents reports whether a decoder has taken the record for one of its own.
 func (d decoded) hasContents() bool {
 	s := cmp.Or(d.schema, &noSchema)
-	return d.internal != nil || s.Key.JSON != nil || s.Value.JSON != nil || s.Failed() || s.HasDoubt()
+	return d.internal != nil || s.Key.JSON != nil || s.Value.JSON != nil || s.Failed()
 }
 
 // keyText returns the decoded key, or nil.
@@ -118,10 +120,10 @@ func (w *renderer) decodeKey(b *recordbatch.Batch, r *recordbatch.Record) (d dec
 	case b.IsControl():
 	case w.topic != topics.None:
 		d.internal = w.internal.Decode(w.topic, r)
-	case w.hasSchemas():
+	case w.decodes():
 		if w.schemaDecoder == nil {
 			// With --only-undecodable, a value that fits no schema is an error even if the topic has no subject.
-			w.schemaDecoder = w.schemas.Decoder(w.name, w.OnlyUndecodable)
+			w.schemaDecoder = w.schemas.Decoder(w.name, w.OnlyUndecodable && !w.lacksRegistry)
 		}
 		d.schema = w.schemaDecoder.DecodeKey(r)
 	}
@@ -129,9 +131,9 @@ func (w *renderer) decodeKey(b *recordbatch.Batch, r *recordbatch.Record) (d dec
 }
 
 // decodeValue completes the result of decodeKey.
-func (w *renderer) decodeValue(r *recordbatch.Record, d decoded) decoded {
+func (w *renderer) decodeValue(d decoded) decoded {
 	if d.schema != nil {
-		d.schema = w.schemaDecoder.DecodeValue(r)
+		d.schema = w.schemaDecoder.DecodeValue()
 	}
 	return d
 }
@@ -140,9 +142,7 @@ func (w *renderer) decodeValue(r *recordbatch.Record, d decoded) decoded {
 // contents, and keeps only the errors that --only-undecodable asks for.
 func (w *renderer) printable(d decoded) decoded {
 	switch {
-	case w.printsRaw:
-		return decoded{}
-	case d.schema != nil && d.schema.HasNoSchema(): // a doubt is only counted
+	case w.printsRaw, d.schema != nil && d.schema.HasNoSchema():
 		return decoded{}
 	case w.ValueFormat == ValueDecoded:
 		return d

@@ -93,7 +93,7 @@ func TestRecordsWithSchemas(t *testing.T) {
 		{"not unasked", both, "0.log", "data", counts{decodedValue: 0}},
 		{"only failures", both, "0.log", "use-schemas undecodable <%o>", counts{"<": 1, "<1>": 1}},
 		{"a redacted search", both, "0.log", "data use-schemas redacted key=k", counts{decodedValue: 0, " error: ": 0}},
-		{"no registry", alone, "0.log", "data use-schemas", counts{"| offset": 2, " error: ": 0}},
+		{"no registry", alone, "0.log", "data use-schemas", counts{"| offset": 2, " error: ": 2}},
 		{"failures need a registry", alone, "0.log", "data use-schemas undecodable", counts{"failed:": 1}},
 		{"the registry's own records need none", changes{schemasLog: framedLog()}, schemasLog, "data use-schemas undecodable", counts{"| offset": 0}},
 	}.run(t)

@@ -16,7 +16,8 @@
 // be believed, or the record is an old message with a wrong checksum of its own.
 //
 // The "sides" of a record are its key and its value. A side is "undecoded" if kafsck has only its raw bytes, although it
-// should have a schema or the format of an internal topic, or looks as if it had a schema.
+// should have a schema or the format of an internal topic,
+// or is too short for its decoder class.
 //
 // The "envelope" of a record is the JSON object that kcat -J prints for it. An "export" prints envelopes or a format string.
 package dump

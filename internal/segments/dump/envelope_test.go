@@ -30,7 +30,7 @@ func TestEnvelopes(t *testing.T) {
 		{oneRecord(binaryHeader), "", head + `"headers":["a","/w==","b",null],"headersEncoding":[null,"base64",null,null],"key":null,"payload":null}`},
 		{oneRecord(binaryHeader), "as-hex", head + `"headers":["a","ff","b",null],"key":null,"payload":null}`},
 		{oneRecord(batchtest.KV(long, "ab")), "key-class=long class=bytes", head + `"key":4711,"payload":"6162"}`},
-		{oneRecord(batchtest.KV("a", long)), "key-class=long class=int", head + `"key":"(1 bytes instead of 8: 61)","payload":0}`},
+		{oneRecord(batchtest.KV("a", long)), "key-class=long class=int", head + `"key":"a","payload":0,"key_error":"key, byte 1: the decoder class needs 8 bytes"}`},
 		{logOf(withWrongChecksum(batchAt(0))), "", head + `"key":"k","payload":"v","checked":false}`},
 		{logOf(batchAt(0).WithAttributes(batchtest.AttrLogAppendTime)), "", start + `"tstype":"logappend","ts":0,"broker":-1,"key":"k","payload":"v"}`},
 		{logOf(batchtest.V0(0, nil, []byte("v"))), "", start + `"broker":-1,"key":null,"payload":"v"}`},

@@ -1,93 +1,100 @@
 package dump
 
 import (
+	"context"
+	"errors"
+	"io"
+	"iter"
+
+	"github.com/kafsck/kafsck/internal/base/stream/ratelimit"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/internal/segments/dump/schemas"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file notices that a dump uses the raw bytes of records which seem to have a schema in a registry. Binary data can look
-// framed by chance, so a log only counts as framed if its first record does, or if several records in a row have the same frame.
-// If the result only decides about a hint, the first record is enough, so that a plain search takes no longer.
+// This file gives the package schemas the records from which it learns whether keys and values are in a registry's frame.
 
-// leastRecordsWithSameFrame is how many records in a row must have the same frame, unless they begin the log.
-const leastRecordsWithSameFrame = 3
-
-// frameRun is a series of records with the same frame, or without any. It skips tombstones.
-type frameRun struct {
-	frame   schemas.FrameID
-	records int
+// stated returns what the flags say about the keys or the values.
+func (o *Options) stated(framing schemas.Framing, class *Decoder) schemas.Stated {
+	s := schemas.Stated{Framing: framing, HasClass: class.isNamed}
+	if o.ValueFormat == ValueDecoded || o.IsRedacted() { // the other formats replace the class in searches too
+		s.LeastSize = class.numberSize
+	}
+	return s
 }
 
-// rawSidesOf returns decoding.rawSides for a topic that isn't internal. The sides of an export only count if the user has asked
-// to decode them, because raw bytes are otherwise what the export is for.
-func (o *Options) rawSidesOf(d *decoding) side {
-	if d.hasSchemas() && !d.lacksRegistry {
-		return noSide
-	}
-	return sidesWhere(func(which side) bool {
-		hasSchemaFile, isSearched := d.schemas.Value != nil, o.Value != nil
-		if which == keySide {
-			hasSchemaFile, isSearched = d.schemas.Key != nil, o.Key != nil
+// intactRecords yields the records of a log that producers have written, whatever the dump selects. It skips damaged batches.
+// With the context of the run, it never waits for a worker's turn, so workers may wait for it.
+func intactRecords(ctx context.Context, f io.ReaderAt, size int64) iter.Seq2[*recordbatch.Record, error] {
+	return func(yield func(*recordbatch.Record, error) bool) {
+		var decoder recordbatch.Decoder
+		decoder.Within(ctx)
+		defer decoder.Within(ctx) // returns its memory to the budget
+		for b, err := range recordbatch.NewScanner(ratelimit.Until(ctx, f), size, recordbatch.Options{}).Batches() {
+			if _, isDamage := errors.AsType[*recordbatch.CorruptError](err); err != nil && !isDamage {
+				yield(nil, err)
+				return
+			}
+			if err != nil || b.IsControl() || !b.HasContent() {
+				continue
+			}
+			for decoder.Reset(b); decoder.Next(); {
+				if !yield(decoder.Record(), nil) {
+					return
+				}
+			}
+			if err := decoder.Err(); errors.Is(err, recordbatch.ErrDecompressLimit) || errors.Is(err, recordbatch.ErrUnread) {
+				yield(nil, err)
+				return
+			}
 		}
-		isExported := d.lacksRegistry && o.expectsContents(decoded{}, which)
-		return !hasSchemaFile && (isSearched || o.Grep != nil || isExported)
-	})
-}
-
-// sampleBatch samples the records of a batch for which a short cut was taken.
-func (w *renderer) sampleBatch(b *recordbatch.Batch) {
-	if !w.needsSample || b.IsControl() {
-		return
-	}
-	for w.decoder.Reset(b); w.needsSample && w.decoder.Next(); {
-		if r := w.decoder.Record(); w.recordInRanges(r) {
-			w.sampleRecord(r)
-		}
-	}
-}
-
-// sampleRecord notes the frame of a record, unless it is a tombstone, or lacks the only side that matters.
-func (w *renderer) sampleRecord(r *recordbatch.Record) {
-	if !r.HasValue || w.rawSides == keySide && !r.HasKey {
-		return
-	}
-	w.needsSample = w.lacksRegistry
-	frame := schemas.NoFrame
-	switch key, value := schemas.GuessFrames(r); {
-	case value != schemas.NoFrame && w.rawSides.includes(valueSide):
-		frame = value
-	case w.rawSides.includes(keySide):
-		frame = key
-	}
-	if runs := w.out.frames; len(runs) > 0 && runs[len(runs)-1].frame == frame {
-		runs[len(runs)-1].records++
-	} else {
-		w.out.frames = append(runs, frameRun{frame: frame, records: 1})
 	}
 }
 
-// takeSamples marks the first result that shows the log as framed. It gets the results in order, so that a run may span several.
-func (d *logDump) takeSamples(result *rendered) {
-	for _, run := range result.frames {
-		if d.hasEnoughSamples.Load() { // the workers may have taken more meanwhile
-			return
+// frameHint finds out whether a search without any registry tests the raw bytes of records that look framed. That only decides
+// about a hint, so the first record with a value is enough, and a plain search takes no longer.
+type frameHint struct {
+	searchesKeys, searchesValues bool // by their raw bytes
+	sources                      schemas.Sources
+	isSettled, isDue             bool
+}
+
+func (d *logDump) newFrameHint() *frameHint {
+	h := &frameHint{
+		searchesKeys:   (d.Key != nil || d.Grep != nil) && d.schemas.Key == nil,
+		searchesValues: (d.Value != nil || d.Grep != nil) && d.schemas.Value == nil,
+		sources:        schemas.Sources{Keys: d.stated(d.KeyFraming, &d.KeyText), Values: d.stated(d.ValueFraming, &d.ValueText)},
+	}
+	isInternal := d.topic != topics.None || internalTopicOf(d.entry) != topics.None
+	h.isSettled = d.UseSchemas || isInternal || !h.searchesKeys && !h.searchesValues
+	return h
+}
+
+// observe passes on the chunks of a scan, and looks at their first record.
+func (h *frameHint) observe(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq2[*recordbatch.Chunk, error] {
+	return func(yield func(*recordbatch.Chunk, error) bool) {
+		for chunk, err := range chunks {
+			for i := 0; err == nil && !h.isSettled && i < len(chunk.Items); i++ {
+				if item := &chunk.Items[i]; item.IsBatch() && !item.Batch.IsControl() && item.Batch.HasContent() {
+					h.lookAt(ctx, &item.Batch)
+				}
+			}
+			if !yield(chunk, err) {
+				return
+			}
 		}
-		beginsLog := d.lastFrames.records == 0
-		if run.frame == d.lastFrames.frame {
-			run.records += d.lastFrames.records
-		}
-		d.lastFrames = run
-		isFramed := run.frame != schemas.NoFrame && (beginsLog || run.records >= leastRecordsWithSameFrame)
-		switch {
-		case !isFramed:
-		case d.lacksRegistry:
-			result.decoding.LacksSchemas = true
-			result.decoding.IsIncomplete = true
-		default:
-			result.decoding.SearchedFrames = true
-		}
-		if isFramed || !d.lacksRegistry {
-			d.hasEnoughSamples.Store(true)
+	}
+}
+
+func (h *frameHint) lookAt(ctx context.Context, b *recordbatch.Batch) {
+	var decoder recordbatch.Decoder
+	decoder.Within(ctx)
+	defer decoder.Within(ctx) // returns its memory to the budget
+	for decoder.Reset(b); !h.isSettled && decoder.Next(); {
+		if r := decoder.Record(); r.HasValue {
+			key, value := h.sources.Decoder("", false).LookFramed(r)
+			h.isDue = key && h.searchesKeys || value && h.searchesValues
+			h.isSettled = true
 		}
 	}
 }

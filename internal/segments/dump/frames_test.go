@@ -14,7 +14,7 @@ func TestASearchOrAnExportWithoutSchemasIsIncomplete(t *testing.T) {
 	const framed, long = "\x00\x00\x00\x00\x01\x06abc", "\x00\x00\x01\x9b\x00\x00\x00\x00"
 	framedValue, framedKey := batchtest.KV("k", framed), batchtest.KV(framed, "v")
 	frameInHeader := batchtest.Record{Value: []byte("\x06abc"), Headers: []batchtest.Header{{Key: "__value_schema_id", Value: []byte(framed[:5])}}}
-	// The sample comes after more than one unit of work.
+	// The record comes after more than one unit of work.
 	tombstone := batchtest.NewBatch(0, 0, batchtest.Record{Key: []byte(strings.Repeat("k", unitSize))})
 	for _, c := range []struct {
 		record   batchtest.Record
@@ -22,7 +22,6 @@ func TestASearchOrAnExportWithoutSchemasIsIncomplete(t *testing.T) {
 		want     bool
 	}{
 		{framedValue, "use-schemas grep=absent", true},
-		{framedValue, "use-schemas grep=abc", true}, // other records may match once they are decoded
 		{framedValue, "use-schemas kcat", true},
 		{framedValue, "use-schemas json tail=1", true},
 		{framedValue, "use-schemas %s", true},
@@ -45,7 +44,7 @@ func TestASearchOrAnExportWithoutSchemasIsIncomplete(t *testing.T) {
 	}
 }
 
-func TestOnlyTheSelectedRecordsOfABatchAreSampled(t *testing.T) {
+func TestOnlyTheSelectedRecordsLackSchemas(t *testing.T) {
 	framed, plain := batchtest.KV("k", "\x00\x00\x00\x00\x01\x06abc"), batchtest.KV("k", "v")
 	log := logOf(batchtest.NewBatch(0, 0, framed, plain))
 	for settings, want := range map[string]bool{"kcat": true, "kcat from=1": false, "grep=absent": true, "grep=absent from=1": false} {
@@ -55,13 +54,52 @@ func TestOnlyTheSelectedRecordsOfABatchAreSampled(t *testing.T) {
 	}
 }
 
+// The frame with the id 12 also passes for the first four of these fields, and the length of the text.
+const fiveFields = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"int"},
+	{"name":"c","type":"int"},{"name":"d","type":"int"},{"name":"text","type":"string"}]}`
+
+// The records at the offsets 2 and last-1 fit with and without a frame, and all others only without one.
+func TestAWholeLogIsOnlyReadForASelectedRecord(t *testing.T) {
+	const plain, ambiguous, last = "\x02\x04\x06\x08\x00", "\x00\x00\x00\x00\x0c0000\x02x", 1000
+	p := partitionOf()
+	p.IndexInterval = 100 << 10 // so that the last records share an entry
+	for offset := range int64(last + 1) {
+		value := plain
+		if offset == 2 || offset == last-1 {
+			value = ambiguous
+		}
+		p.Segments[0].Add(batchtest.NewBatch(offset, 0, batchtest.KV(strings.Repeat("k", 8<<10), value)))
+	}
+	dir, size := written(t, p), int64(len(p.Segments[0].Data))
+	for settings, needsLog := range map[string]bool{"tail=1": false, "from=998 to=998": false, "tail=2": true, "from=999 to=999": true} {
+		got := dumpOf(t, withSchema(t, fiveFields, "%s "+settings), nil, dir)
+		if hasReadLog := got.read >= size; hasReadLog != needsLog || got.summaries[0].Shown == 0 || got.summaries[0].Decoding.IsIncomplete {
+			t.Errorf("%s: read %d of %d bytes, %+v", settings, got.read, size, got.summaries[0])
+		}
+	}
+}
+
+func TestEachLogDecidesForItsOwnRecords(t *testing.T) {
+	const frame, fields = "\x00\x00\x00\x00\x0c", "\x02\x04\x06\x08"
+	plain, framed, ambiguous := batchtest.KV("k", fields+"\x00"), batchtest.KV("k", frame+fields+"\x00"), batchtest.KV("k", frame+"0000\x02x")
+	logs := changes{
+		"0.log": logOf(batchtest.NewBatch(0, 0, plain, ambiguous, plain, plain)),
+		"4.log": logOf(batchtest.NewBatch(4, 0, ambiguous, framed, framed), withWrongChecksum(batchtest.NewBatch(7, 0, plain))),
+	}
+	for _, settings := range []string{`<%o> value="a":0`, `<%o> value="a":0 tail=1`} {
+		got := dumpOf(t, withSchema(t, fiveFields, settings), nil, sample(t, logs))
+		if got.String() != "<1>" || slices.ContainsFunc(got.summaries, func(s Summary) bool { return s.Decoding.IsIncomplete }) {
+			t.Errorf("%s: got %q, %+v", settings, got.String(), got.summaries)
+		}
+	}
+}
+
 func TestFramedRecordsAreNoticedAnywhereInALog(t *testing.T) {
 	const plain, framed, otherFrame = `{"a":1}`, "\x00\x00\x00\x00\x07\x06abc", "\x00\x00\x00\x00\x08\x06abc"
 	large := framed + strings.Repeat("v", unitSize)
 	random := rand.New(rand.NewPCG(1, 2))
-	var counters, noise []string
+	var noise []string
 	for i := range uint32(2000) {
-		counters = append(counters, string(binary.BigEndian.AppendUint32(nil, i))+"\x00event")
 		noise = append(noise, string(binary.BigEndian.AppendUint64([]byte{byte(i % 2), 0}, random.Uint64())))
 	}
 	for name, c := range map[string]struct {
@@ -71,8 +109,9 @@ func TestFramedRecordsAreNoticedAnywhereInALog(t *testing.T) {
 		"after a test message":  {[]string{plain, framed, framed, framed}, true},
 		"in the middle":         {slices.Concat(slices.Repeat([]string{plain}, 500), []string{framed, framed, framed, plain}), true},
 		"across units of work":  {[]string{plain, large, large, large}, true},
-		"scattered look-alikes": {[]string{plain, framed, framed, plain, framed, otherFrame, framed}, false},
-		"binary counters":       {counters, false},
+		"scattered look-alikes": {[]string{plain, framed, framed, plain, framed, otherFrame, plain}, false},
+		"at the end":            {[]string{plain, plain, framed}, true},
+		"several schemas":       {[]string{plain, framed, otherFrame, framed, plain}, true},
 		"binary noise":          {append([]string{plain}, noise...), false},
 	} {
 		for _, perBatch := range []int{1, len(c.values)} {

@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafka/topics"
+	"github.com/kafsck/kafsck/internal/segments/dump/schemas"
 	"github.com/kafsck/kafsck/internal/segments/salvage"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -48,9 +49,6 @@ type logDump struct {
 
 	leftOfLimit int64      // how many more batches (records with --deep-iteration) --limit allows
 	damage      *logDamage // finds the faults of the batches
-
-	lastFrames       frameRun    // at the end of the output so far
-	hasEnoughSamples atomic.Bool // that output has shown whether the records look framed
 }
 
 // A log is dumped in a pipeline. One goroutine scans it in chunks of batches, and splits each chunk into
@@ -73,7 +71,6 @@ type rendered struct {
 	decoding  Decoding // as in a Summary
 	deleted   Deleted  // as in a Summary
 
-	frames       []frameRun   // of the sampled records
 	transactions Transactions // as in a Summary
 	hidesControl bool         // as in a Summary
 }
@@ -110,7 +107,7 @@ func (r *rendered) release() {
 	if cap(r.cells) > 4*pieceSize {
 		r.cells, r.rows = nil, nil
 	}
-	*r = rendered{text: r.text[:0], rows: r.rows[:0], cells: r.cells[:0], findings: r.findings[:0], frames: r.frames[:0]}
+	*r = rendered{text: r.text[:0], rows: r.rows[:0], cells: r.cells[:0], findings: r.findings[:0]}
 	renderedPool.Put(r)
 }
 
@@ -137,10 +134,10 @@ func (s *sharedChunk) release() {
 	}
 }
 
-// newLogDump prepares the dump of a .log or .checkpoint file.
-func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
+// newLogDump prepares the dump of a .log or .checkpoint file, which is open as f.
+func (r *run) newLogDump(e *logdir.Entry, f io.ReaderAt, size int64) (d *logDump, err error) {
 	d = &logDump{
-		Options: r.Options, sink: &r.sink, entry: e, file: e.Path, fileJSON: appendText(nil, e.Path),
+		Options: r.Options, sink: &r.sink, entry: e, source: f, file: e.Path, fileJSON: appendText(nil, e.Path),
 		keyText: r.decoderOr(r.KeyText), valueText: r.decoderOr(r.ValueText), headerText: StringText,
 	}
 	p := e.Partition()
@@ -176,7 +173,7 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
 	}
-	d.decoding, err = r.decodingOf(e)
+	d.decoding, err = r.decodingOf(e, schemas.NewLog(intactRecords(r.ctx, f, size)))
 	if d.ownTopic && d.topic != topics.None { // printing the records already reports those that don't decode
 		d.checkedTopic = topics.None
 	}
@@ -185,13 +182,13 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 
 // log dumps a .log or .checkpoint file, after the heading that Kafka's tool prints for it.
 func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
-	d, err := r.newLogDump(e)
+	d, err := r.newLogDump(e, f, size)
 	if err != nil {
 		return err
 	}
-	d.source = f
 	d.start = r.tailStarts[e.Path]
 	r.sink.summary.Read = true // marks this as a file whose batches are counted
+	r.sink.summary.Topic = e.Partition().ParsedName.Topic
 	heading := "KRaft bootstrap snapshot"
 	switch e.ParsedName.Kind {
 	case logdir.KindLog:
@@ -228,9 +225,11 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 		counted := tally{Figures: &r.sink.summary.Figures, exact: r.Deep}
 		chunks = counted.observe(r.ctx, chunks)
 	}
-	if err := d.run(r.ctx, chunks, from, end, size); err != nil {
+	hint := d.newFrameHint()
+	if err := d.run(r.ctx, hint.observe(r.ctx, chunks), from, end, size); err != nil {
 		return err
 	}
+	r.sink.summary.Decoding.SearchedFrames = hint.isDue
 	// The search for damage has followed the offsets of the batches, so it may know where the log ends.
 	if endOffset, ok := d.damage.walk.EndOffset(); (ok || d.damage.hasExpectedEnd) && !d.reachedLimit() {
 		r.noteMissingBeside(e, endOffset)
@@ -260,7 +259,6 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 		if err != nil {
 			return err
 		}
-		d.takeSamples(result)
 		d.sink.count(result)
 		if err := d.write(result, end, size); err != nil {
 			return err

@@ -62,6 +62,8 @@ type Options struct {
 	Schemas    []string
 	// KeySchema and ValueSchema decode their side of the other topics instead of a registry, if they have Paths.
 	KeySchema, ValueSchema schemas.Files
+	// KeyFraming and ValueFraming say whether their side is in a registry's frame, if the user knows that.
+	KeyFraming, ValueFraming schemas.Framing
 
 	// Flags of kafsck.
 	FromOffset, ToOffset int64 // both inclusive
@@ -151,6 +153,10 @@ func (o *Options) Validate() error {
 		return errors.New("--key-type chooses a type in the files of --key-schema, so give that flag too")
 	case o.ValueSchema.Type != "" && o.ValueSchema.Paths == nil:
 		return errors.New("--value-type chooses a type in the files of --value-schema, so give that flag too")
+	case o.KeyFraming != schemas.UnknownFraming && o.KeySchema.Paths == nil && !o.UseSchemas:
+		return errors.New("--key-framing says how to decode keys with a schema, so give --key-schema, --schemas or --decode auto too")
+	case o.ValueFraming != schemas.UnknownFraming && o.ValueSchema.Paths == nil && !o.UseSchemas:
+		return errors.New("--value-framing says how to decode values with a schema, so give --value-schema, --schemas or --decode auto too")
 	case o.Format == Overview && o.contradictsOverview():
 		return fmt.Errorf("an overview %w", ErrOverviewSelects)
 	case o.Tail > 0 && (o.OnlyDamaged || o.MaxBytes >= 0):

@@ -8,6 +8,8 @@ import (
 // format Overview collects all of them; the others set just Bytes and Findings.
 type Summary struct {
 	File string
+	// Topic is that of a file with batches. It is empty if the name of the directory doesn't show it.
+	Topic string
 	// Partition is the directory of a segment. It is empty for any other file, such as a
 	// KRaft snapshot or a deleted log.
 	Partition  string

@@ -70,9 +70,9 @@ func (w *recordWriter) content(dst, b []byte, present bool, class *Decoder, base
 		return w.base64(dst, b, base64Mark)
 	case w.ValueFormat != ValueDecoded:
 		return w.quoted(dst, b, new(w.decoderOr(*class)))
-	case class.verbatim:
+	case class.verbatim, class.isTooShort(b):
 		return w.stringOrBase64(dst, b, base64Mark)
-	case class.givesNumber(b):
+	case class.numberSize > 0:
 		return class.append(dst, b)
 	}
 	return w.quoted(dst, b, class)

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ const schemasTopic = "_schemas"
 // registries are the registries of a run.
 type registries struct {
 	named  *schemas.Registry            // from --schemas; nil without that flag
+	empty  *schemas.Registry            // stands for a missing one, so that framed records fail as with any that lacks their schema
 	topics []string                     // the topics that schemas were read from; their own records aren't decoded
 	beside map[string]*schemas.Registry // found without --schemas, by the parent directory of the partition; nil if it has none
 }
@@ -67,6 +69,7 @@ func (r *run) loadSchemaFile(files schemas.Files, which side) (*schemas.Plain, e
 // loadRegistry reads the paths of Options.Schemas. Each must have a schema.
 func (r *run) loadRegistry() error {
 	r.registries.beside = map[string]*schemas.Registry{}
+	r.registries.empty = schemas.NewRegistry(r.ctx)
 	if len(r.Schemas) > 0 {
 		r.registries.named = schemas.NewRegistry(r.ctx)
 	}
@@ -173,7 +176,7 @@ func (r *run) schemasOf(p *logdir.Partition) (sources schemas.Sources, err error
 	return sources, err
 }
 
-// registryOf returns the registry from --schemas, or else the one whose topic is beside the partition, or nil.
+// registryOf returns the registry from --schemas, or else the one whose topic is beside the partition, or the empty one.
 func (r *run) registryOf(p *logdir.Partition) (*schemas.Registry, error) {
 	if r.registries.named != nil {
 		return r.registries.named, nil
@@ -188,7 +191,7 @@ func (r *run) registryOf(p *logdir.Partition) (*schemas.Registry, error) {
 	if found == nil && r.OnlyUndecodable && !r.HasSchemaFile() {
 		return nil, fmt.Errorf("%s: %w", parent, errNoSchemas)
 	}
-	return found, nil
+	return cmp.Or(found, r.registries.empty), nil
 }
 
 // findSchemas looks in a directory, and then in the other log dirs of its cluster.

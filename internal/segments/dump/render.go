@@ -34,7 +34,6 @@ type renderer struct {
 
 	batchIsUnchecked bool // all records of the current batch are unchecked
 	searchedValues   bool // a pattern for values has been tested on a record of this log
-	needsSample      bool // the next record with contents may show whether the log's records look as if they had a schema
 	mismatch         side // the sides of the current record by which a pattern has ruled it out, if any
 }
 
@@ -48,7 +47,6 @@ func (w *renderer) render(d *logDump, in work, emit func(*rendered) bool) {
 	w.emit = emit
 	w.stopped = false
 	w.unit, w.statuses = in, w.statuses[:0]
-	w.needsSample = d.rawSides != noSide && !d.hasEnoughSamples.Load()
 	for i := in.from; i < in.to && !w.stopped; i++ {
 		item := &in.chunk.Items[i]
 		var damage []finding.Finding
@@ -133,10 +131,8 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 		shown = 0
 		if w.appendedValues(b) { // the fast path has printed all values
 			shown = int64(b.Count)
-			w.sampleBatch(b)
 		} else if !w.batchIsUnchecked && d.rulesOutBatch(b) {
 			w.out.addFindings(w.contentFaults(b))
-			w.sampleBatch(b)
 		} else if b.HasContent() { // more than its header is available
 			shown = w.records(d, b, d.Format)
 		}
@@ -231,9 +227,6 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 			}
 			skipsSome = true
 			continue
-		}
-		if w.needsSample && selected && !b.IsControl() {
-			w.sampleRecord(r)
 		}
 		if !onlyRanges {
 			decoded, selected = w.selects(b, r)

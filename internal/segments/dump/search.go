@@ -52,7 +52,7 @@ func (w *renderer) search(b *recordbatch.Batch, r *recordbatch.Record) (d decode
 		w.mismatch = keySide
 		return d, false
 	}
-	d = w.decodeValue(r, d)
+	d = w.decodeValue(d)
 	if w.OnlyUndecodable && !d.failed() {
 		return d, false
 	}
@@ -96,7 +96,7 @@ func (w *renderer) matchesAnywhere(b *recordbatch.Batch, r *recordbatch.Record, 
 // which is much faster to test once for the batch than for each of its records.
 func (d *logDump) rulesOutBatch(b *recordbatch.Batch) bool {
 	hasRawValues := !b.IsLegacy() && b.Codec() == recordbatch.CodecNone && b.Data != nil
-	if !hasRawValues || d.decodes() || !d.printsVerbatim(&d.ValueText) {
+	if !hasRawValues || d.givesText() || !d.printsVerbatim(&d.ValueText) {
 		return false
 	}
 	isRuledOut := func(p *pattern.Pattern) bool {

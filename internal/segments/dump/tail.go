@@ -83,8 +83,12 @@ func (s *tailSearch) inLog(e *logdir.Entry) (start *tailStart, err error) {
 		return nil, err
 	}
 	defer f.Close()
-	if s.renderer.logDump, err = s.newLogDump(e); err != nil {
+	if s.renderer.logDump, err = s.newLogDump(e, f, size); err != nil {
 		return nil, err
+	}
+	s.renderer.schemaDecoder = nil // it is for the previous log
+	if !s.filtersByContent() {
+		s.renderer.decoding = decoding{} // a record that is only counted must not make a decoder read the whole log
 	}
 	segment := e.Partition().SegmentOf(e)
 	w := window{entry: e, log: ratelimit.Until(s.ctx, f), size: size, from: size}

@@ -18,11 +18,8 @@ type Decoding struct {
 	SearchedValues bool
 	// SearchedFrames means that a pattern was tested on raw bytes that look like the wire format of a registry.
 	SearchedFrames bool
-	// LacksSchemas means that a search or an export has used such bytes, because it has found no schemas to decode them with.
-	LacksSchemas bool
 
-	// IsIncomplete means that a search may have missed one of them, or that the output lacks what one of them means. A side
-	// that only looks as if it had a schema doesn't count.
+	// IsIncomplete means that a search may have missed one of them, or that the output lacks what one of them means.
 	IsIncomplete bool
 
 	// Undecoded counts the records that a pattern has ruled out by an undecoded side, or that were printed with such a
@@ -33,13 +30,24 @@ type Decoding struct {
 	// MayMissMatches means that some were ruled out, and PrintsRawBytes that some were printed.
 	MayMissMatches bool
 	PrintsRawBytes bool
-	// DoubtfulKeys counts those with a key that only looks as if it had a schema. OnlyUndecodable ignores such a key.
-	DoubtfulKeys int64
+	// LacksSchemas means that some need a registry, but none was found.
+	LacksSchemas bool
+	// KeyCauses and ValueCauses say why their sides are undecoded.
+	KeyCauses, ValueCauses Causes
 
 	// Keys and Values are the signs that the file of --key-schema or --value-schema is the wrong one.
 	Keys, Values Misfits
 
 	PackedAnys PackedAnys
+}
+
+// Causes is a set of causes of errors.
+type Causes [schemas.CauseCount]bool
+
+func (c *Causes) add(later Causes) {
+	for cause, occurs := range later {
+		c[cause] = c[cause] || occurs
+	}
 }
 
 // PackedAnys counts the records that a pattern has ruled out, although it couldn't look into a Protobuf Any in them.
@@ -91,7 +99,8 @@ func (d *Decoding) Add(later *Decoding) {
 	d.Undecoded += later.Undecoded
 	d.MayMissMatches = d.MayMissMatches || later.MayMissMatches
 	d.PrintsRawBytes = d.PrintsRawBytes || later.PrintsRawBytes
-	d.DoubtfulKeys += later.DoubtfulKeys
+	d.KeyCauses.add(later.KeyCauses)
+	d.ValueCauses.add(later.ValueCauses)
 	d.Keys.add(later.Keys)
 	d.Values.add(later.Values)
 	d.PackedAnys.add(later.PackedAnys)
@@ -115,19 +124,6 @@ const (
 	bothSides side = "key and value"
 )
 
-// sidesWhere returns the sides for which a condition holds.
-func sidesWhere(holds func(side) bool) side {
-	switch key, value := holds(keySide), holds(valueSide); {
-	case key && value:
-		return bothSides
-	case key:
-		return keySide
-	case value:
-		return valueSide
-	}
-	return noSide
-}
-
 func (s side) includes(which side) bool { return s == which || s == bothSides }
 
 // countDecoding adds the result of selects to the output.
@@ -149,7 +145,19 @@ func (w *renderer) countDecoding(r *recordbatch.Record, d decoded, selected bool
 		w.countPackedAny(r, d)
 	}
 	counts.IsIncomplete = counts.IsIncomplete || w.missesUnknownFields(d, selected)
-	affected := w.affectedSide(r, d, selected)
+	w.countUndecoded(r, d, selected)
+}
+
+// countUndecoded counts a record if an undecoded side has ruled it out, or if the output lacks the contents of such a side.
+func (w *renderer) countUndecoded(r *recordbatch.Record, d decoded, selected bool) {
+	counts := &w.out.decoding
+	affected := noSide
+	for _, which := range [...]side{keySide, valueSide} { // if both are affected, the reason is that of the value
+		if d.isUndecoded(r, which) && w.needsContents(d, which, selected) {
+			affected = which
+			w.countCause(d, which)
+		}
+	}
 	if affected == noSide {
 		return
 	}
@@ -162,11 +170,18 @@ func (w *renderer) countDecoding(r *recordbatch.Record, d decoded, selected bool
 	counts.Undecoded++
 	counts.MayMissMatches = counts.MayMissMatches || !selected
 	counts.PrintsRawBytes = counts.PrintsRawBytes || selected
-	if !d.isDoubtful(affected) {
-		counts.IsIncomplete = true
-	} else if affected == keySide {
-		counts.DoubtfulKeys++
+	counts.IsIncomplete = true
+}
+
+func (w *renderer) countCause(d decoded, which side) {
+	counts, cause := &w.out.decoding, d.cause(which)
+	if which == keySide {
+		counts.KeyCauses[cause] = true
+	} else {
+		counts.ValueCauses[cause] = true
 	}
+	needsRegistry := !d.schemaSide(which).IsFromFile && cause != schemas.TooShortForClass
+	counts.LacksSchemas = counts.LacksSchemas || w.lacksRegistry && needsRegistry
 }
 
 // countPackedAny counts a record if a side by which a pattern has ruled it out has an Any that wasn't unpacked.
@@ -200,22 +215,6 @@ func (w *renderer) needsContents(d decoded, which side, selected bool) bool {
 	return w.mismatch.includes(which) || selected && !w.printsRaw && w.expectsContents(d, which)
 }
 
-// affectedSide returns an undecoded side that has ruled a record out, or whose contents the output lacks. If both sides are
-// such, it prefers one that certainly has a schema, and then the value.
-func (w *renderer) affectedSide(r *recordbatch.Record, d decoded, selected bool) side {
-	doubtful := noSide
-	for _, which := range [...]side{valueSide, keySide} {
-		isAffected := d.isUndecoded(r, which) && w.needsContents(d, which, selected)
-		if isAffected && !d.isDoubtful(which) {
-			return which
-		}
-		if isAffected && doubtful == noSide {
-			doubtful = which
-		}
-	}
-	return doubtful
-}
-
 // expectsContents reports whether the output is incomplete without the contents of a side that doesn't decode completely.
 func (o *Options) expectsContents(d decoded, which side) bool {
 	switch {
@@ -231,8 +230,8 @@ func (o *Options) expectsContents(d decoded, which side) bool {
 		return true
 	}
 	// The other dumps print an error beside the bytes. If the record itself names its schema or its format, that error is
-	// all there is to say. But a schema file may be the wrong one, and a doubt isn't printed.
-	return d.schemaSide(which).IsFromFile || d.isDoubtful(which)
+	// all there is to say. But a schema file or a decoder class may be the wrong one.
+	return d.schemaSide(which).IsFromFile || d.cause(which) == schemas.TooShortForClass
 }
 
 // isFlawless reports whether the decoders have nothing to say about a record apart from its contents.
@@ -243,8 +242,13 @@ func (d decoded) isFlawless() bool {
 	return !d.failed()
 }
 
-// isDoubtful reports whether a side only looks as if it had a schema.
-func (d decoded) isDoubtful(which side) bool { return d.schemaSide(which).Doubt != nil }
+// cause returns the kind of the error of an undecoded side.
+func (d decoded) cause(which side) schemas.Cause {
+	if err := d.schemaSide(which).Err; err != nil {
+		return err.Cause
+	}
+	return schemas.Misfit
+}
 
 // isUndecoded reports whether a side of r is undecoded. It isn't if its schema was deleted permanently, which only stops
 // consumers. A record of an internal topic is decoded as a whole, so both of its sides fail together.
@@ -257,7 +261,7 @@ func (d decoded) isUndecoded(r *recordbatch.Record, which side) bool {
 		return d.failed()
 	}
 	s := d.schemaSide(which)
-	return s.JSON == nil && (s.Err != nil || s.Doubt != nil)
+	return s.JSON == nil && s.Err != nil
 }
 
 // whyUndecoded returns the reason for an undecoded side.
@@ -265,8 +269,7 @@ func (d decoded) whyUndecoded(which side) string {
 	if d.internal != nil {
 		return d.failure()
 	}
-	s := d.schemaSide(which)
-	return cmp.Or(s.Err, s.Doubt).Describe(string(which))
+	return d.schemaSide(which).Err.Describe(string(which))
 }
 
 // schemaSide returns the result of decoding a side with a schema, which may be empty.

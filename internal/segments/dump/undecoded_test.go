@@ -67,25 +67,25 @@ func TestUndecodedRecordsAreCountedIfTheOutputMayHideThem(t *testing.T) {
 func TestUnknownSchemasAreCountedWithoutASubject(t *testing.T) {
 	const unknown = "\x00\x00\x00\x00\x02\x04hi!"
 	registry := oneRecord(batchtest.KV(`{"keytype":"SCHEMA","subject":"other-value","version":1,"magic":1}`, stringSchema))
-	log := logOf(batchtest.NewBatch(0, 0, batchtest.KV("a", unknown), batchtest.KV(unknown, "b"), batchtest.KV("c", "plain")))
+	log := logOf(batchtest.NewBatch(0, 0, batchtest.KV("a", unknown), batchtest.KV(unknown, "b")))
 	dir := sample(t, changes{schemasLog: registry, "0.log": log})
 	const reason = ", byte 1: schema 2 is not among the schemas"
+	looks := Causes{schemas.LooksLikeFrame: true}
 	for settings, want := range map[string]Decoding{
-		"value=absent": {SearchedValues: true, Undecoded: 1, FirstReason: "value" + reason, MayMissMatches: true},
-		"key=absent":   {Undecoded: 1, FirstOffset: 1, FirstReason: "key" + reason, MayMissMatches: true, DoubtfulKeys: 1},
-		"%s":           {Undecoded: 1, FirstReason: "value" + reason, PrintsRawBytes: true},
-		"%s key=a":     {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, MayMissMatches: true, DoubtfulKeys: 1},
-		"data json":    {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, DoubtfulKeys: 1},
-		"%k value=^b":  {SearchedValues: true, Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, MayMissMatches: true, DoubtfulKeys: 1},
+		"value=absent": {SearchedValues: true, Undecoded: 1, FirstReason: "value" + reason, MayMissMatches: true, ValueCauses: looks},
+		"key=absent":   {Undecoded: 1, FirstOffset: 1, FirstReason: "key" + reason, MayMissMatches: true, KeyCauses: looks},
+		"%s":           {Undecoded: 1, FirstReason: "value" + reason, PrintsRawBytes: true, ValueCauses: looks},
+		"%s key=a":     {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, MayMissMatches: true, KeyCauses: looks, ValueCauses: looks},
 		"%o":           {},
-		"grep=absent":  {SearchedValues: true, Undecoded: 2, FirstReason: "value" + reason, MayMissMatches: true, DoubtfulKeys: 1},
+		"data json":    {},
+		"grep=absent":  {SearchedValues: true, Undecoded: 2, FirstReason: "value" + reason, MayMissMatches: true, KeyCauses: looks, ValueCauses: looks},
 	} {
-		want.HasContents = true
+		want.HasContents, want.IsIncomplete = true, want.Undecoded > 0
 		if got := dumpIn(t, dir, "0.log", "use-schemas "+settings).summaries[0].Decoding; got != want {
 			t.Errorf("%s: got %+v, want %+v", settings, got, want)
 		}
 	}
-	dumpIn(t, dir, "0.log", "use-schemas data json").expect(t, "a doubt isn't printed", counts{"decoded": 0, "error": 0})
+	dumpIn(t, dir, "0.log", "use-schemas kcat").expect(t, "an export", counts{`"key_error"`: 1, `"payload_error"`: 1})
 }
 
 func TestNothingIsCountedIfNoDecoderIsNeeded(t *testing.T) {
@@ -133,27 +133,22 @@ func TestWhichSideOfARecordIsCounted(t *testing.T) {
 	var (
 		plain   = schemas.Side{}
 		failed  = schemas.Side{Err: new(schemas.Error)}
-		doubt   = schemas.Side{Doubt: new(schemas.Error)}
 		deleted = schemas.Side{JSON: []byte("1"), Err: new(schemas.Error)}
 	)
 	for _, c := range []struct {
-		name         string
-		key, value   schemas.Side
-		want         side
-		doubtfulKeys int64
+		name       string
+		key, value schemas.Side
+		want       side
 	}{
-		{"a key that fails", failed, plain, keySide, 0},
-		{"a doubtful key", doubt, plain, keySide, 1},
-		{"the value comes first", failed, failed, valueSide, 0},
-		{"a failure comes before a doubt", failed, doubt, keySide, 0},
-		{"a schema that was deleted permanently", plain, deleted, noSide, 0},
+		{"a key that fails", failed, plain, keySide},
+		{"the value comes first", failed, failed, valueSide},
+		{"a schema that was deleted permanently", plain, deleted, noSide},
 	} {
 		w := renderer{logDump: &logDump{Options: optionsOf(t, "%k%s")}, out: new(rendered)}
 		r := &recordbatch.Record{HasKey: true, HasValue: true}
-		d := decoded{schema: &schemas.Record{Key: c.key, Value: c.value}}
-		w.countDecoding(r, d, true)
-		if got := w.affectedSide(r, d, true); got != c.want || w.out.decoding.DoubtfulKeys != c.doubtfulKeys {
-			t.Errorf("%s: the side %q, with %+v", c.name, got, w.out.decoding)
+		w.countDecoding(r, decoded{schema: &schemas.Record{Key: c.key, Value: c.value}}, true)
+		if got, _, _ := strings.Cut(w.out.decoding.FirstReason, ","); side(got) != c.want {
+			t.Errorf("%s: %+v", c.name, w.out.decoding)
 		}
 	}
 }

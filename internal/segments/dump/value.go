@@ -28,10 +28,12 @@ type Decoder struct {
 	verbatim bool
 	// numberSize is how many bytes a value must have so that its text is a number. It is 0 for other decoders.
 	numberSize int
+	isNamed    bool // the user has chosen it
 }
 
-// givesNumber reports whether the text of b is a number.
-func (d *Decoder) givesNumber(b []byte) bool { return d.numberSize > 0 && len(b) >= d.numberSize }
+// isTooShort reports whether b lacks bytes of a number. Kafka's decoder throws an exception then, which ends the whole dump.
+// Here, the text is b itself, and the record gets an error.
+func (d *Decoder) isTooShort(b []byte) bool { return len(b) < d.numberSize }
 
 // StringText is Kafka's StringDecoder.
 var StringText = Decoder{append: javatext.AppendUTF8, cut: javatext.Boundary, verbatim: true}
@@ -46,22 +48,16 @@ const integerSize, longSize = 4, 8
 
 func integerText(dst, b []byte) []byte {
 	if len(b) < integerSize {
-		return tooShort(dst, b, integerSize)
+		return append(dst, b...)
 	}
 	return strconv.AppendInt(dst, int64(int32(binary.BigEndian.Uint32(b))), 10)
 }
 
 func longText(dst, b []byte) []byte {
 	if len(b) < longSize {
-		return tooShort(dst, b, longSize)
+		return append(dst, b...)
 	}
 	return strconv.AppendInt(dst, int64(binary.BigEndian.Uint64(b)), 10)
-}
-
-// tooShort appends a description of a value with the wrong size. Kafka's decoder
-// would throw an exception here, which ends the whole dump.
-func tooShort(dst, b []byte, want int) []byte {
-	return fmt.Appendf(dst, "(%d bytes instead of %d: %x)", len(b), want, b)
 }
 
 var decoders = map[string]Decoder{
@@ -86,6 +82,7 @@ func DecoderByName(name string) (Decoder, error) {
 		short = "integer"
 	}
 	if t, ok := decoders[short]; ok {
+		t.isNamed = true
 		return t, nil
 	}
 	if strings.HasPrefix(name, "io.confluent.") {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/segments/dump/schemas"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -15,11 +16,32 @@ func TestDecoderClasses(t *testing.T) {
 	logCases{
 		{"an integer", value("\x00\x00\x01\x00"), "<%s> class=org.apache.kafka.tools.api.IntegerDecoder", counts{"<256>": 1}},
 		{"a long", value(strings.Repeat("\xff", 8)), "%s; class=long", counts{"-1;": 1}},
-		{"too short for an integer", value("abc"), "%s class=int", counts{"616263": 1}},
-		{"too short for a long", value("abcdefg"), "%s class=long", counts{"61626364656667": 1}},
 	}.run(t)
 	if _, err := DecoderByName("io.confluent.kafka.serializers.KafkaAvroDeserializer"); err == nil || !strings.Contains(err.Error(), "--schemas") {
 		t.Error(err)
+	}
+}
+
+func TestAValueThatIsTooShortForItsClassDoesNotDecode(t *testing.T) {
+	const reason = "value, byte 3: the decoder class needs 4 bytes"
+	for settings, c := range map[string]struct {
+		printed      string
+		isIncomplete bool
+	}{
+		"<%s>":                  {"<a\xffc>", true},
+		"kcat":                  {`"payload":"Yf9j","payloadEncoding":"base64","payload_error":"` + reason, true},
+		"json data":             {`"value":"Yf9j","valueEncoding":"base64"`, true},
+		"data":                  {"c error: " + reason, true},
+		"value=absent":          {"", true},
+		"value=absent redacted": {"", true},
+		"<%k>":                  {"<k>", false},
+		"<%s> as-hex value=61":  {"<61ff63>", false},
+	} {
+		got := dumpLog(t, oneRecord(batchtest.KV("k", "a\xffc")), "class=int "+settings)
+		d := got.summaries[0].Decoding
+		if !strings.Contains(got.String(), c.printed) || d.IsIncomplete != c.isIncomplete || d.ValueCauses[schemas.TooShortForClass] != c.isIncomplete {
+			t.Errorf("%s: got %q, %+v", settings, got.String(), d)
+		}
 	}
 }
 

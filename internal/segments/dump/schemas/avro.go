@@ -38,7 +38,6 @@ func (t *avroType) decode(w *writer, _ []int64) (string, *Error) {
 		return t.name, w.logicalBytes(w.data[w.readPosition:], t.logical)
 	}
 	err := t.write(w, t)
-	// Extra bytes are no error, but if kafsck only guessed that the data has a schema, it then discards the JSON.
 	w.hasExtraBytes = w.readPosition < len(w.data)
 	return t.name, err
 }

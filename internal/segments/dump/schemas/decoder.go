@@ -1,153 +1,135 @@
 package schemas
 
 import (
-	"encoding/binary"
+	"fmt"
 
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Confluent's serializers put a frame before the data, or into a record header. Its first byte says
-// whether an id or a GUID of the schema follows.
-const (
-	magicID   = 0
-	magicGUID = 1
-
-	idFrameSize = 5 // the magic byte and a 32-bit id
-
-	longSize = 8 // a plain 64-bit integer often looks like a frame with a small record
-)
-
-// LooksFramed guesses without any schemas whether data is in the wire format of a registry.
-func LooksFramed(data []byte) bool { return beginsLikeID(data) && len(data) != longSize }
-
-// The record headers that may have the frame instead of the data.
-const (
-	keyFrameHeader   = "__key_schema_id"
-	valueFrameHeader = "__value_schema_id"
-)
-
-// FrameID tells the frames of records apart. A positive one is the id of a schema.
-type FrameID int32
-
-// The other values of FrameID.
-const (
-	NoFrame       FrameID = 0
-	FrameInHeader FrameID = -1
-)
-
-// GuessFrames returns the frames of a record's key and value, if they look framed or a header has their frame.
-func GuessFrames(r *recordbatch.Record) (key, value FrameID) {
-	key, value = guessFrame(r.Key), guessFrame(r.Value)
-	for h := range r.Headers() {
-		switch string(h.Key) {
-		case keyFrameHeader:
-			key = FrameInHeader
-		case valueFrameHeader:
-			value = FrameInHeader
-		}
-	}
-	return key, value
-}
-
-func guessFrame(data []byte) FrameID {
-	if !LooksFramed(data) {
-		return NoFrame
-	}
-	return FrameID(frameIn(data).schemaID)
-}
-
-// Decoder decodes the records of one topic. It is for one goroutine.
+// Decoder decodes the records of one log. It is for one goroutine.
 type Decoder struct {
-	key, value  sideDecoder
-	record      Record
-	valueHeader recordbatch.Header // of the current record; it may name the schema of the value
+	key, value sideDecoder
+	parts      parts // of the current record
+	record     Record
 }
 
-// sideDecoder decodes the keys or the values, with plain or with registry. If it has neither, they stay as they are.
+// sideDecoder decodes the keys or the values, with plain or else with registry. If it has neither, they stay as they are.
 type sideDecoder struct {
-	plain    *Plain
-	registry *Registry
-	subject  string  // such as "orders-value"
-	expected bool    // whether data without a schema is an error
-	last     *stored // the schema that was last found by id, which the next record usually has too
-	indexes  []int64 // for Protobuf, the path to the message type in the schema
-	writer           // holds the input (data), the readPosition that errors report, and the JSON (out)
+	Stated
+	plain         *Plain
+	registry      *Registry
+	subject       string       // such as "orders-value"
+	expectsSchema bool         // the registry has that subject, or all data must have a schema
+	values        *sideDecoder // the decoder of the values, if this is that of the keys
+	evidence      *evidence
+
+	last      *stored      // the schema that was last found by id, which the next record usually has too
+	wasFramed bool         // the framing that last fitted the schema file; it only decides what is tried first
+	probe     *sideDecoder // see prober
+	indexes   []int64      // for Protobuf, the path to the message type in the schema
+	writer                 // holds the input (data), the readPosition that errors report, and the JSON (out)
 }
 
-// Sources say where the schemas of records come from. Any of them may be nil.
+// Sources say where the schemas of records come from, and what is known about their frames. Any pointer may be nil.
 type Sources struct {
 	// Key and Value decide for their side, even if its data has a frame. The Registry serves a side without one of them.
 	Key, Value *Plain
 	Registry   *Registry
+
+	Keys, Values Stated
+	// Log has the records that are decoded. Without it, each is decoded as if its log showed nothing.
+	Log *Log
+}
+
+// Stated is what the user has said about all keys or all values.
+type Stated struct {
+	Framing Framing
+	// HasClass means that the user has named a decoder class for the data that no schema decodes.
+	HasClass bool
+	// LeastSize is how many bytes that class needs.
+	LeastSize int
 }
 
 // Decoder returns a decoder for a topic, whose name is "" if it is unknown. With the registry, keys or
-// values must decode if the topic has a subject for them; with allValues, values
-// always must. Other data is decoded only if every byte fits a known schema.
+// values must decode if the topic has a subject for them; with allValues, values always must.
 func (s Sources) Decoder(topic string, allValues bool) *Decoder {
-	d := &Decoder{key: s.side(s.Key, topic+"-key"), value: s.side(s.Value, topic+"-value")}
-	d.value.expected = d.value.expected || allValues
+	if s.Log == nil {
+		s.Log = NewLog(func(func(*recordbatch.Record, error) bool) {})
+	}
+	d := &Decoder{
+		key:   s.side(s.Key, s.Keys, &s.Log.keys, topic+"-key"),
+		value: s.side(s.Value, s.Values, &s.Log.values, topic+"-value"),
+	}
+	d.key.values = &d.value
+	d.value.expectsSchema = d.value.expectsSchema || allValues
 	return d
 }
 
-func (s Sources) side(plain *Plain, subject string) sideDecoder {
-	if plain != nil || s.Registry == nil {
-		return sideDecoder{plain: plain, isStrict: true}
+func (s Sources) side(plain *Plain, stated Stated, e *evidence, subject string) sideDecoder {
+	return sideDecoder{
+		Stated: stated, plain: plain, registry: s.Registry, evidence: e, isStrict: plain != nil,
+		subject: subject, expectsSchema: s.Registry != nil && s.Registry.hasSubject(subject),
 	}
-	return sideDecoder{registry: s.Registry, subject: subject, expected: s.Registry.hasSubject(subject)}
 }
 
 // DecodeKey begins to decode a record. The result has only the key, and is valid until the next record.
 func (d *Decoder) DecodeKey(r *recordbatch.Record) *Record {
-	var keyHeader recordbatch.Header
-	d.valueHeader = recordbatch.Header{}
-	if r.HeaderCount > 0 {
-		for h := range r.Headers() {
-			switch string(h.Key) {
-			case keyFrameHeader:
-				keyHeader = h
-			case valueFrameHeader:
-				d.valueHeader = h
-			}
-		}
-	}
+	d.parts.set(r)
 	d.record = Record{}
-	if r.HasKey {
-		d.key.decode(&d.record.Key, r.Key, &keyHeader)
-	}
+	d.key.decode(&d.record.Key, &d.parts)
 	return &d.record
 }
 
-// DecodeValue completes the record that DecodeKey has begun. It returns nil if it has no schema, without any doubt.
-func (d *Decoder) DecodeValue(r *recordbatch.Record) *Record {
-	if r.HasValue {
-		d.value.decode(&d.record.Value, r.Value, &d.valueHeader)
-	}
-	if d.record.HasNoSchema() && !d.record.HasDoubt() {
+// DecodeValue completes the record that DecodeKey has begun. It returns nil if it has no schema and no error.
+func (d *Decoder) DecodeValue() *Record {
+	d.value.decode(&d.record.Value, &d.parts)
+	if d.record.HasNoSchema() {
 		return nil
 	}
 	return &d.record
 }
 
-func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) {
-	switch {
+func (d *sideDecoder) isKey() bool { return d.values != nil }
+
+func (d *sideDecoder) partOf(record *parts) *part {
+	if d.isKey() {
+		return &record.key
+	}
+	return &record.value
+}
+
+func (d *sideDecoder) decode(to *Side, record *parts) {
+	p := d.partOf(record)
+	if !p.isPresent {
+		return
+	}
+	switch stated := d.statedFraming(p); {
 	case d.plain != nil:
-		d.decodePlain(to, data, header)
-	case d.registry != nil:
-		d.decodeFramed(to, data, header)
+		d.decodePlain(to, p, stated, record.offset)
+	case d.registry == nil, stated == Unframed:
+	case stated == Framed:
+		d.decodeFramed(to, p, false)
+	default:
+		d.decodeUnstated(to, record)
+	}
+	if len(p.data) < d.LeastSize && to.JSON == nil && to.Err == nil {
+		to.Err = &Error{Cause: TooShortForClass, Byte: len(p.data), Reason: fmt.Sprintf("the decoder class needs %d bytes", d.LeastSize)}
 	}
 }
 
-// decodeFramed decodes a key or value, whose frame is in header if that has a value. The result is empty if the data has
-// no schema and needs none. After a permanent deletion of the schema it sets both JSON and Err, because kafsck can still
-// decode the data, but consumers can't.
-func (d *sideDecoder) decodeFramed(to *Side, data []byte, header *recordbatch.Header) {
-	guess := !d.expected && !header.HasValue
-	// If nothing says that the data has a schema, skip data that can't be a frame, or may be a number.
-	if guess && (len(data) < idFrameSize || len(data) == longSize || data[0] > magicGUID) {
-		return
+// prober returns a decoder that only finds out whether data fits, and leaves the result of d as it is.
+func (d *sideDecoder) prober() *sideDecoder {
+	if d.probe == nil {
+		d.probe = &sideDecoder{plain: d.plain, registry: d.registry, subject: d.subject, isStrict: d.isStrict, isProbe: true}
 	}
-	s, err := d.begin(data, header)
+	return d.probe
+}
+
+// decodeFramed decodes a key or value with the schema that its frame names. Extra bytes are no error for a consumer, but they
+// are with needsAllBytes. After a permanent deletion of the schema it sets both JSON and Err, because kafsck can still decode
+// the data, but consumers can't.
+func (d *sideDecoder) decodeFramed(to *Side, p *part, needsAllBytes bool) {
+	s, err := d.begin(p)
 	if s != nil {
 		to.ID, to.Format = s.ID, s.Format
 	}
@@ -155,12 +137,10 @@ func (d *sideDecoder) decodeFramed(to *Side, data []byte, header *recordbatch.He
 		to.Name, err = d.body(s)
 	}
 	switch {
-	case guess && err != nil && (s != nil || d.hasPlausibleID(data)):
-		*to = Side{Doubt: err}
-	case guess && (err != nil || d.hasExtraBytes): // the data only happened to look like a frame
-		*to = Side{}
 	case err != nil:
 		to.Err = err
+	case needsAllBytes && d.hasExtraBytes:
+		to.Err = d.fail("schema %d doesn't account for all of its bytes", s.ID)
 	case s.hardDeleted:
 		d.readPosition = 0
 		to.JSON, to.PackedAny = d.out, d.packedAny
@@ -170,73 +150,72 @@ func (d *sideDecoder) decodeFramed(to *Side, data []byte, header *recordbatch.He
 	}
 }
 
-// maxIDGap is how far above the highest known id an unknown one is still plausible. A registry counts its ids up from 1,
-// or from 100,001 in Confluent Cloud. Random bytes begin with such a frame about once in five million times.
-const maxIDGap = 200_000
-
-// hasPlausibleID reports whether data of at least idFrameSize bytes begins with an id that a registry may have assigned.
-// An unknown GUID is never plausible, because any 16 bytes could be one.
-func (d *sideDecoder) hasPlausibleID(data []byte) bool {
-	const lengthSize = 4
-	beginsWithItsLength := int64(binary.BigEndian.Uint32(data)) == int64(len(data)-lengthSize)
-	if data[0] != magicID || beginsWithItsLength {
-		return false
-	}
-	id := int64(binary.BigEndian.Uint32(data[1:]))
-	return id > 0 && id <= int64(d.registry.highestID)+maxIDGap
-}
-
 // begin reads the frame and returns the schema that it names. It leaves d.readPosition at the start of the encoded
 // data.
-func (d *sideDecoder) begin(data []byte, header *recordbatch.Header) (*stored, *Error) {
-	if !header.HasValue {
-		d.reset(data)
+func (d *sideDecoder) begin(p *part) (*stored, *Error) {
+	if !p.header.HasValue {
+		d.reset(p.data)
 		return d.frame()
 	}
-	d.reset(header.Value)
+	d.reset(p.header.Value)
 	s, err := d.frame()
 	if err != nil {
-		err.Byte, err.Reason = 0, "header "+string(header.Key)+": "+err.Reason
+		err.Byte, err.Reason = 0, "header "+string(p.header.Key)+": "+err.Reason
 	}
-	d.reset(data)
+	d.reset(p.data)
 	return s, err
 }
 
 // frame reads the id or the GUID of a schema, and Protobuf's message indexes.
 func (d *sideDecoder) frame() (s *stored, err *Error) {
-	switch b := d.data; {
-	case len(b) == 0:
-		return nil, d.fail("no schema id: it is empty")
-	case b[0] > magicGUID:
-		return nil, d.fail("no schema id: unknown magic byte 0x%02x", b[0])
-	case b[0] == magicID && len(b) >= idFrameSize:
-		id := int32(binary.BigEndian.Uint32(b[1:]))
-		if d.last == nil || d.last.ID != id {
-			d.last = d.registry.find(id, d.subject)
-		}
-		s = d.last
-		d.readPosition = 1
-		if s == nil {
-			return nil, d.fail("schema %d is not among the schemas", id)
-		}
-		d.readPosition = idFrameSize
-	case b[0] == magicGUID && len(b) > len(guid{}):
-		id := guid(b[1:])
-		// Any subject with this GUID will do, but pick prefers a version that wasn't deleted permanently.
-		s = pick(d.registry.byGUID[id], func(*stored) bool { return true })
-		d.readPosition = 1
-		if s == nil {
-			return nil, d.fail("schema %v is not among the schemas", id)
-		}
-		d.readPosition += len(id)
-	default:
-		d.readPosition = len(b)
-		return nil, d.fail("it ends inside the schema id")
+	f := frameAt(d.data)
+	if !f.exists() {
+		return nil, d.noFrame()
 	}
+	d.readPosition = 1
+	switch s = d.schemaNamedBy(f, d.data); {
+	case s == nil && f.isGUID():
+		return nil, d.fail("schema %v is not among the schemas", guid(d.data[1:]))
+	case s == nil:
+		return nil, d.fail("schema %d is not among the schemas", f.schemaID)
+	}
+	d.readPosition = f.size
 	if s.Format == formatProtobuf {
 		d.indexes, err = d.messageIndexes(d.indexes[:0])
 	}
 	return s, err
+}
+
+// noFrame says why the data doesn't begin with a frame.
+func (w *writer) noFrame() *Error {
+	switch {
+	case len(w.data) == 0:
+		return w.fail("no schema id: it is empty")
+	case w.data[0] > magicGUID:
+		return w.fail("no schema id: unknown magic byte 0x%02x", w.data[0])
+	}
+	w.readPosition = len(w.data)
+	return w.fail("it ends inside the schema id")
+}
+
+// schemaIn returns the schema that a part names if it is framed, or nil.
+func (d *sideDecoder) schemaIn(p *part) *stored {
+	if f := p.frame(); f.exists() && d.registry != nil {
+		return d.schemaNamedBy(f, p.holderOfFrame())
+	}
+	return nil
+}
+
+// schemaNamedBy returns the schema of the frame with which data begins, or nil.
+func (d *sideDecoder) schemaNamedBy(f frame, data []byte) *stored {
+	if f.isGUID() {
+		// Any subject with this GUID will do, but pick prefers a version that wasn't deleted permanently.
+		return pick(d.registry.byGUID[guid(data[1:])], func(*stored) bool { return true })
+	}
+	if d.last == nil || d.last.ID != f.schemaID {
+		d.last = d.registry.find(f.schemaID, d.subject)
+	}
+	return d.last
 }
 
 // messageIndexes reads a count and that many indexes, which it appends to an empty slice. They are zigzag varints, as

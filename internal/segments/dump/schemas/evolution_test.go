@@ -148,7 +148,8 @@ func (w written) decode(t *testing.T, d *Decoder) (isRight, isRefused bool) {
 }
 
 func (d *sideDecoder) decodeAlone(data, header string) (side Side) {
-	d.decode(&side, []byte(data), &recordbatch.Header{HasValue: header != "", Value: []byte(header)})
+	inHeader := recordbatch.Header{HasValue: header != "", Value: []byte(header)}
+	d.decode(&side, &parts{value: part{data: []byte(data), isPresent: true, header: inHeader}})
 	return side
 }
 

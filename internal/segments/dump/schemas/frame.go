@@ -2,13 +2,28 @@ package schemas
 
 import (
 	"encoding/binary"
-	"slices"
-	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file recognises what may come before the data of a key or value, without knowing the schemas of a registry.
+// This file has the layout of what may come before the data of a key or value. Whether it is really there is for framing.go
+// to decide.
+
+// Confluent's serializers put a frame before the data, or into a record header. Its first byte says
+// whether an id or a GUID of the schema follows.
+const (
+	magicID   = 0
+	magicGUID = 1
+
+	idFrameSize   = 5 // the magic byte and a 32-bit id
+	guidFrameSize = 1 + len(guid{})
+)
+
+// The record headers that may have the frame instead of the data.
+const (
+	keyFrameHeader   = "__key_schema_id"
+	valueFrameHeader = "__value_schema_id"
+)
 
 // frame is the id or the GUID of a schema. For Protobuf, message indexes follow it. The zero value is no frame.
 type frame struct {
@@ -17,27 +32,20 @@ type frame struct {
 	header   *recordbatch.Header // has the frame; nil if the data begins with it
 }
 
-// frameIn returns the frame that data seems to begin with.
-func frameIn(data []byte) frame {
+// frameAt reads the beginning of data as a frame, if it has a magic byte and is long enough.
+func frameAt(data []byte) frame {
 	switch {
-	case beginsLikeID(data):
+	case len(data) >= idFrameSize && data[0] == magicID:
 		return frame{size: idFrameSize, schemaID: int32(binary.BigEndian.Uint32(data[1:]))}
-	case beginsLikeGUID(data):
-		return frame{size: 1 + len(guid{})}
+	case len(data) >= guidFrameSize && data[0] == magicGUID:
+		return frame{size: guidFrameSize}
 	}
 	return frame{}
 }
 
-// frameInHeader returns the frame in the value of a header such as __value_schema_id.
-func frameInHeader(header *recordbatch.Header) frame {
-	f := frameIn(header.Value)
-	f.header = header
-	return f
-}
-
 func (f frame) exists() bool { return f.size > 0 }
 
-func (f frame) isGUID() bool { return f.exists() && f.schemaID == 0 }
+func (f frame) isGUID() bool { return f.size == guidFrameSize }
 
 // positionInData returns the position in the data that corresponds to a position in or after the frame.
 func (f frame) positionInData(position int) int {
@@ -47,24 +55,51 @@ func (f frame) positionInData(position int) int {
 	return position
 }
 
-// beginsLikeID reports whether data could begin with the id of a schema in some registry.
-func beginsLikeID(data []byte) bool {
-	if len(data) < idFrameSize || data[0] != magicID {
-		return false
-	}
-	// Plain Avro often begins with a zero byte too, for a null. But the next byte is rarely zero, as it is for such an id.
-	const highestLikelyID = 1<<24 - 1
-	id := binary.BigEndian.Uint32(data[1:])
-	return id > 0 && id <= highestLikelyID
+// part is a key or a value as it is stored.
+type part struct {
+	data      []byte
+	isPresent bool
+	header    recordbatch.Header // has the frame if it has a value
 }
 
-func beginsLikeGUID(data []byte) bool { return len(data) > len(guid{}) && data[0] == magicGUID }
+// holderOfFrame returns the bytes that begin with the frame, if the part has one.
+func (p *part) holderOfFrame() []byte {
+	if p.header.HasValue {
+		return p.header.Value
+	}
+	return p.data
+}
 
-// hasTextAsGUID reports whether data begins like a GUID whose second half is ASCII, which is rare for a hash. Any plain Avro
-// that begins with true or -1 looks as if it had a GUID, and the letters of a string also pass for numbers and lengths.
-func hasTextAsGUID(data []byte) bool {
-	const size = len(guid{})
-	return beginsLikeGUID(data) && !slices.ContainsFunc(data[1:][size/2:size], func(b byte) bool { return b >= utf8.RuneSelf })
+// frame returns the frame of a part that is known to have one.
+func (p *part) frame() frame {
+	f := frameAt(p.holderOfFrame())
+	if p.header.HasValue {
+		f.header = &p.header
+	}
+	return f
+}
+
+// parts are the key and the value of a record.
+type parts struct {
+	key, value part
+	offset     int64
+}
+
+func (p *parts) set(r *recordbatch.Record) {
+	p.key = part{data: r.Key, isPresent: r.HasKey}
+	p.value = part{data: r.Value, isPresent: r.HasValue}
+	p.offset = r.Offset
+	if r.HeaderCount == 0 {
+		return
+	}
+	for h := range r.Headers() { // the last one counts
+		switch string(h.Key) {
+		case keyFrameHeader:
+			p.key.header = h
+		case valueFrameHeader:
+			p.value.header = h
+		}
+	}
 }
 
 // In Avro's single-object encoding, a marker and the fingerprint of the schema come before the data.

@@ -50,7 +50,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		record := &recordbatch.Record{HasValue: true, Value: value}
 		d.DecodeKey(record)
-		r := d.DecodeValue(record)
+		r := d.DecodeValue()
 		if used := allocated() - before; used > 256<<20 {
 			t.Fatalf("%d bytes were allocated", used)
 		}

@@ -124,7 +124,7 @@ func TestAFrameHasNoMoreIndexesThanLevels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for count, want := range map[int]string{maxDepth: `{"n":7}`, maxDepth + 1: "the message indexes are malformed"} {
+	for count, want := range map[int]string{maxDepth: "a message that the schema file doesn't have", maxDepth + 1: "the message indexes are malformed"} {
 		indexes := long(int64(count)) + strings.Repeat("\x00", count)
 		if got := shown(d, framed(1, indexes+"\x08\x07")); !strings.Contains(got, want) {
 			t.Errorf("%d indexes: got %s, want %s", count, got, want)

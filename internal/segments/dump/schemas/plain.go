@@ -1,7 +1,5 @@
 package schemas
 
-import "github.com/kafsck/kafsck/recordbatch"
-
 // This file decodes keys and values with the schema that the user has given. Since nothing else says that it is the
 // right one, it is stricter than a registry's deserializer, so that a wrong schema is noticed.
 
@@ -61,9 +59,9 @@ func protobufVersion(s *protoSchema, m *protoMessage) *version {
 // messageAt returns the message that the indexes of a frame name in this version, or nil.
 func (v *version) messageAt(indexes []int64) *protoMessage { return messageAt(v.topMessages, indexes) }
 
-// decodePlain decodes a key or value with d.plain. header may have its frame.
-func (d *sideDecoder) decodePlain(to *Side, data []byte, header *recordbatch.Header) {
-	r := d.chooseReading(data, header)
+// decodePlain decodes the key or the value of the record at an offset with d.plain.
+func (d *sideDecoder) decodePlain(to *Side, p *part, stated Framing, offset int64) {
+	r := d.chooseReading(p, stated, offset)
 	to.Format, to.Name, to.IsFromFile = r.format, r.name, true
 	to.Err, to.LooksFramed = r.err, r.looksFramed
 	if to.Err == nil {

@@ -80,7 +80,7 @@ func TestAWrongSchemaIsNoticed(t *testing.T) {
 		{formatProtobuf, message, "\x18\x01", "value, byte 0: it has only fields that M doesn't know", false, false},
 		{formatProtobuf, message, sized(1, "text"), "it has only fields that M doesn't know", false, false},
 		{formatProtobuf, message, framed(1, "\x00\x08\x07"), `{"n":7}`, false, false},
-		{formatProtobuf, message, guidFrame + "\x04\x02\x00\x08\x07", `{"n":7}`, false, false},
+		{formatProtobuf, message, guidFrame + "\x02\x00\x08\x07", `{"n":7}`, false, false},
 		{formatProtobuf, message, framed(1, "\x00\x08\x07\x18\x01"), "fields that the schema doesn't know, after what looks like a frame with the schema id 1", true, false},
 	} {
 		d, err := plainOf(c.format, c.schema)
@@ -90,32 +90,6 @@ func TestAWrongSchemaIsNoticed(t *testing.T) {
 		got, side := shown(d, c.data), d.record.Value
 		if !strings.HasSuffix(got, c.want) || side.LooksFramed != c.looksFramed || side.HasUnknownFields != c.hasUnknown {
 			t.Errorf("%s, %q: got %s, %+v", c.schema, c.data, got, side)
-		}
-	}
-}
-
-// The id 12 is also the length of a text of 6 bytes, so the frame and the record after it pass for another record.
-func TestAvroThatFitsWithAndWithoutAFrame(t *testing.T) {
-	const fiveFields = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"int"},
-		{"name":"c","type":"int"},{"name":"d","type":"int"},{"name":"text","type":"string"}]}`
-	const twoFields = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"text","type":"string"}]}`
-	const fifteenLetters = "abcdefghijklmno"
-	for _, c := range []struct {
-		schema, data, header, want string
-		id                         int32
-	}{
-		{fiveFields, framed(12, "\x02\x04\x06\x08\x02x"), "", `{"a":1,"b":2,"c":3,"d":4,"text":"x"}`, 12},
-		{fiveFields, framed(12, "carpet"), "", `{"a":0,"b":0,"c":0,"d":0,"text":"carpet"}`, 0},
-		{fiveFields, framed(12, "0000\x02x"), framed(7, ""), `{"a":0,"b":0,"c":0,"d":0,"text":"0000\u0002x"}`, 7},
-		{twoFields, "\x01" + long(18) + strings.Repeat("\xfe", 15) + "\x0e\x02x", "", `{"a":7,"text":"x"}`, 0},
-		{twoFields, "\x01" + long(33) + fifteenLetters + "p " + fifteenLetters + "p", "", `{"a":-1,"text":"abcdefghijklmnop abcdefghijklmnop"}`, 0},
-	} {
-		d, err := plainOf(formatAvro, c.schema)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if side := d.value.decodeAlone(c.data, c.header); string(side.JSON) != c.want || side.ID != c.id || !side.IsFlawless() {
-			t.Errorf("%q: got %s, %+v", c.data, side.JSON, side)
 		}
 	}
 }
@@ -135,7 +109,8 @@ func TestWhichMessageAFrameNames(t *testing.T) {
 		{[]string{paid + refunded}, second, "\x08\x07", "name Refunded instead of Paid"},
 		{[]string{paid + refunded}, "\x04\x00\x00", "", "name Paid.Part instead of Paid"},
 		{[]string{refunded + paid}, second, "\x08\x07", `{"paid":7}`},
-		{[]string{paid}, second, "\x08\x07", `{"paid":7}`},
+		{[]string{paid}, second, "\x08\x07", "a message that the schema file doesn't have"},
+		{[]string{paid}, "\x0a\x044711", "\x08\x07", "a message that the schema file doesn't have"}, // a field instead of indexes
 		{[]string{paid, paid + refunded}, second, "\x08\x07", "name Refunded instead of Paid"},
 		{[]string{paid, refunded + paid}, first, "\x08\x07", "name Paid in one version and Refunded in another"},
 		{[]string{refunded + paid, paid}, first, "\x10\x01", `{"fee":1}`},
@@ -176,11 +151,13 @@ func TestPlainAvroIsLikeFramed(t *testing.T) {
 		if got := shown(plain, data); got != want {
 			t.Fatalf("%s, %x: got %s, want %s", schema, data, got, want)
 		}
+		plain.value.Framing = Framed // some records also fit with the frame as their first fields
 		for _, header := range []string{framed(100_001, ""), guidFrame, singleObjectHeader(schema)} {
 			if got := shown(plain, header+data); got != want {
 				t.Fatalf("%s, %x: got %s, want %s", schema, header+data, got, want)
 			}
 		}
+		plain.value.Framing = UnknownFraming
 		for _, wrong := range []string{data + "\x00", data[:max(len(data)-1, 0)]} {
 			if got := shown(plain, wrong); wrong != data && !strings.HasPrefix(got, "value, byte") {
 				t.Fatalf("%s, %x: got %s", schema, wrong, got)
@@ -244,21 +221,9 @@ func TestAFileDecidesOnlyForItsSide(t *testing.T) {
 		d := c.sources.Decoder("t", true)
 		record := &recordbatch.Record{HasKey: true, Key: []byte(c.key), HasValue: true, Value: []byte(c.value)}
 		d.DecodeKey(record)
-		r := d.DecodeValue(record)
+		r := d.DecodeValue()
 		if got := string(r.Key.JSON) + " " + string(r.Value.JSON) + r.Failure(); got != c.want {
 			t.Errorf("%+v: got %s, want %s", c.sources, got, c.want)
-		}
-	}
-}
-
-func TestWhatBeginsLikeAFrame(t *testing.T) {
-	rest := strings.Repeat("x", 16)
-	for data, want := range map[string]bool{
-		"\x00\x00\x00\x00\x07": true, "\x02\x00\x00\x00\x07": false, "\x00\x00\x00\x00\x00": false, "\x00\x01\x00\x00\x00": false,
-		"\x01" + rest: true, "\x02" + rest: false, "\x01" + rest[1:]: false,
-	} {
-		if got := beginsLikeID([]byte(data)) || beginsLikeGUID([]byte(data)); got != want {
-			t.Errorf("%q: got %t", data, got)
 		}
 	}
 }

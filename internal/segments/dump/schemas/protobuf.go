@@ -111,8 +111,7 @@ func (w *writer) rewrite(m *protoMessage, data []byte, start int) {
 }
 
 // split returns the values of a message's known fields in the order of the schema, and whether one may replace another.
-// It skips unknown fields, and notes them in w.hasExtraBytes: if kafsck only guessed that the data has a schema, it
-// then takes the guess to be wrong, and discards the JSON.
+// It skips unknown fields, and notes them in w.hasExtraBytes.
 func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool, err *Error) {
 	p := &w.protobuf
 	first, oneofs, sorted := len(p.spans), uint64(0), true

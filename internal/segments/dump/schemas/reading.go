@@ -3,12 +3,11 @@ package schemas
 import (
 	"encoding/binary"
 	"fmt"
-
-	"github.com/kafsck/kafsck/recordbatch"
+	"slices"
 )
 
-// This file chooses how to read a key or value with the user's own schema. The same bytes may fit with and without a
-// frame, and in several versions, each time with another meaning. docs/schemas.md documents the order for users.
+// This file reads a key or value with the user's own schema. The same bytes may fit in several versions, each time with
+// another meaning. docs/schemas.md documents for users which one is taken.
 
 // reading is the result of decoding a key or value in one way. The rest, such as its JSON, is in the writer until the next
 // reading. With more than four fields it wouldn't be passed in registers, and small records would take measurably longer.
@@ -19,43 +18,61 @@ type reading struct {
 	looksFramed bool  // only with an error
 }
 
-// chooseReading returns the first of these readings that fits. header may have the frame.
-//
-//  1. A single object, in the version that has its fingerprint. If there is such a version, nothing else is tried.
-//  2. The data after a registry's frame, in the best version.
-//  3. The data as it is, in the best version.
-//
-// The frame comes first, because plain Avro rarely begins with several zeros and also fits a second time without them,
-// whereas the id in a frame often passes for the length of a string. Only if there is evidence against the frame does
-// 3 come before 2: a header has the real frame, or the supposed GUID is text.
-func (d *sideDecoder) chooseReading(data []byte, header *recordbatch.Header) reading {
-	fingerprint := fingerprintIn(data)
-	if v := d.plain.withFingerprint(fingerprint); v != nil {
-		return reading{version: v, err: d.decodeFrom(singleObjectHeaderSize, v, data)}
+// chooseReading reads a key or a value in the best version, and with the framing that is stated or that framingWithFile
+// finds. A single object is only read in the version that has its fingerprint.
+func (d *sideDecoder) chooseReading(p *part, stated Framing, offset int64) reading {
+	if v := d.plain.withFingerprint(fingerprintIn(p.data)); v != nil {
+		return reading{version: v, err: d.decodeFrom(singleObjectHeaderSize, v, p.data)}
 	}
-	prefix, inHeader := frameIn(data), frameInHeader(header)
-	if !prefix.exists() {
-		r := d.bestVersion(data, inHeader)
-		if r.err != nil && fingerprint != nil && r.format == formatAvro { // the marker is also the number -98
-			d.readPosition = len(singleObjectMarker)
-			r.err = d.fail("it is in Avro's single-object encoding, and was written with another schema, whose fingerprint is %x", fingerprint)
-		}
+	switch {
+	case stated == Framed, p.header.HasValue: // a header has the indexes even for data that is stated to have no frame
+		return d.readFramed(p)
+	case stated == Unframed, !possibleFrame(p.data).exists():
+		return d.readUnframed(p.data)
+	}
+	prefix := frameAt(p.data)
+	var r reading
+	switch d.framingWithFile(p.data, offset) {
+	case Framed:
+		r = d.bestVersion(p.data, prefix)
+	case Unframed:
+		r = d.bestVersion(p.data, frame{})
+	default:
+		return reading{version: d.plain.versions[0], err: d.ambiguity()}
+	}
+	if r.err == nil {
 		return r
 	}
-	if inHeader.exists() || hasTextAsGUID(data) {
-		if r := d.bestVersion(data, inHeader); r.err == nil {
-			return r
-		}
+	if framed, plain := d.bestVersion(p.data, prefix), d.bestVersion(p.data, frame{}); framed.err != nil && plain.err != nil {
+		return likelierFailure(framed, plain, prefix)
 	}
-	framed := d.bestVersion(data, prefix)
-	if framed.err == nil {
-		return framed
+	return r
+}
+
+func (d *sideDecoder) readFramed(p *part) reading {
+	f := p.frame()
+	if !f.exists() && !p.header.HasValue {
+		d.reset(p.data)
+		return reading{version: d.plain.versions[0], err: d.noFrame()}
 	}
-	plain := d.bestVersion(data, inHeader)
-	if plain.err == nil {
-		return plain
+	return d.bestVersion(p.data, f)
+}
+
+func (d *sideDecoder) readUnframed(data []byte) reading {
+	r := d.bestVersion(data, frame{})
+	if fingerprint := fingerprintIn(data); r.err != nil && fingerprint != nil && r.format == formatAvro { // the marker is also the number -98
+		d.readPosition = len(singleObjectMarker)
+		r.err = d.fail("it is in Avro's single-object encoding, and was written with another schema, whose fingerprint is %x", fingerprint)
 	}
-	return likelierFailure(framed, plain, prefix)
+	return r
+}
+
+func (d *sideDecoder) ambiguity() *Error {
+	flag := "--value-framing"
+	if d.isKey() {
+		flag = "--key-framing"
+	}
+	return &Error{Cause: Ambiguous, Reason: "it fits the schema with and without a registry's frame, so it needs " + flag}
 }
 
 // likelierFailure returns the reading whose error is more likely to help, for data that seems to begin with a frame.
@@ -153,12 +170,11 @@ func (w *writer) decodeFrom(start int, v *version, data []byte) *Error {
 	return err
 }
 
-// afterIndexes returns the position of the Protobuf message that follows a frame. It fails if the indexes may name another
-// message than that of v.
+// afterIndexes returns the position of the Protobuf message that follows a frame. It fails if the indexes name no message, or
+// may name another one than that of v.
 //
 // They count in the text that the producer has registered, which may be that of any version. If a later version has put
-// Refunded before Paid, the index 0 means either, so the data is only a Paid if it can't be a Refunded. Indexes that name
-// nothing in any version are ignored, because the user's file may be an excerpt.
+// Refunded before Paid, the index 0 means either, so the data is only a Paid if it can't be a Refunded.
 func (d *sideDecoder) afterIndexes(v *version, data []byte, f frame) (start int, err *Error) {
 	d.reset(data)
 	if f.header != nil {
@@ -170,6 +186,9 @@ func (d *sideDecoder) afterIndexes(v *version, data []byte, f frame) (start int,
 		return 0, err
 	}
 	start = f.positionInData(d.readPosition)
+	if !slices.ContainsFunc(d.plain.versions, func(other *version) bool { return other.messageAt(d.indexes) != nil }) {
+		return 0, &Error{Byte: f.positionInData(f.size), Reason: "its message indexes name a message that the schema file doesn't have"}
+	}
 	for _, other := range d.plain.versions {
 		var reason string
 		switch named := other.messageAt(d.indexes); {

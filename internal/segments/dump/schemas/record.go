@@ -19,9 +19,6 @@ type Side struct {
 	Format string // AVRO, PROTOBUF or JSON; "" without a known schema
 	Name   string // of the record or message; may be ""
 	Err    *Error
-	// Doubt is why data that looks like the wire format doesn't decode, if nothing says that it must have a schema.
-	// The data may have none, so this is no failure, and the other fields are empty.
-	Doubt *Error
 	// PackedAny is why the JSON has the content of a Protobuf Any in base64, where a search can't look into it. It
 	// names the type of the first such Any.
 	PackedAny *Error
@@ -34,17 +31,36 @@ type Side struct {
 	HasUnknownFields bool
 }
 
-// IsFlawless reports whether the side has no error, no doubt, and no part that the JSON hides.
+// IsFlawless reports whether the side has no error, and no part that the JSON hides.
 func (s *Side) IsFlawless() bool {
-	return s.Err == nil && s.Doubt == nil && s.PackedAny == nil && !s.HasUnknownFields
+	return s.Err == nil && s.PackedAny == nil && !s.HasUnknownFields
 }
 
 // Error says where and why a key or a value doesn't decode.
 type Error struct {
+	Cause  Cause
 	Byte   int    // counted from the start of the key or value, including the prefix with the schema's id
 	Field  string // such as "items[2].price"; may be ""
 	Reason string // may quote a number or a byte of the contents
 }
+
+// Cause is the kind of an Error. Each has its own remedy.
+type Cause uint8
+
+// The causes.
+const (
+	// Misfit is any data that doesn't fit its schema, or whose stated schema is missing.
+	Misfit Cause = iota
+	// Ambiguous data fits the schema file with and without a frame, and its log doesn't show which is right.
+	Ambiguous
+	// LooksLikeFrame is data that no known schema fits, and that only its log shows to be framed.
+	LooksLikeFrame
+	// TooShortForClass is data that has fewer bytes than Stated.LeastSize.
+	TooShortForClass
+
+	// CauseCount is the number of causes.
+	CauseCount
+)
 
 // in puts the name of a field, or an index in brackets, before the error's field.
 func (e *Error) in(outer string) *Error {
@@ -75,9 +91,6 @@ func (r *Record) Failed() bool { return r.Key.Err != nil || r.Value.Err != nil }
 
 // HasNoSchema reports whether neither the key nor the value has a schema or should have one.
 func (r *Record) HasNoSchema() bool { return r.Key.Format == "" && r.Value.Format == "" && !r.Failed() }
-
-// HasDoubt reports whether the key or the value has a Doubt.
-func (r *Record) HasDoubt() bool { return r.Key.Doubt != nil || r.Value.Doubt != nil }
 
 // Failure describes the errors of both sides. It is "" if there are none.
 func (r *Record) Failure() string {

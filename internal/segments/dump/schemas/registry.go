@@ -69,7 +69,6 @@ type Registry struct {
 	byGUID        map[guid][]*stored
 	byName        map[string][]*stored // by the subject's name without its context
 	size          int64                // of all entries
-	highestID     int32
 	err           error
 	compiledCache compiledCache
 }
@@ -154,7 +153,6 @@ func (r *Registry) add(s *stored, size int64) {
 		r.versions[s.subject] = map[int32]*stored{}
 	}
 	r.versions[s.subject][s.Version] = s
-	r.highestID = max(r.highestID, s.ID)
 	id := s.guid()
 	r.byID[s.ID] = append(r.byID[s.ID], s)
 	r.byGUID[id] = append(r.byGUID[id], s)

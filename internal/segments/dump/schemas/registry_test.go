@@ -5,7 +5,6 @@ import (
 	"crypto/md5" //nolint:gosec // as in guid.go
 	"encoding/binary"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -44,7 +43,7 @@ func framed(id uint32, data string) string {
 func shown(d *Decoder, value string) string {
 	record := &recordbatch.Record{HasValue: true, Value: []byte(value)}
 	d.DecodeKey(record)
-	r := d.DecodeValue(record)
+	r := d.DecodeValue()
 	if r == nil || r.HasNoSchema() {
 		return "no schema"
 	}
@@ -111,50 +110,6 @@ func TestGUID(t *testing.T) {
 	} {
 		if got := shown(Sources{Registry: replay(registered("t-value", 1, 1, symbol("A"), more))}.Decoder("t", false), "\x01"+id+"\x00"); got != `"A"` {
 			t.Errorf("%s: %s", more, got)
-		}
-	}
-}
-
-func TestWithoutASubjectEveryByteMustFit(t *testing.T) {
-	d := Sources{Registry: replay(registered("other", 1, 1, `"string"`, ""))}.Decoder("t", false)
-	for value, want := range map[string]string{
-		framed(1, "\x06abc"): `"abc"`, framed(1, "\x06abcd"): "no schema", framed(1, "\x08abc"): "no schema",
-		framed(2, "\x06abc"): "no schema", framed(1, "\x04ab"): "no schema", "": "no schema",
-	} {
-		if got := shown(d, value); got != want {
-			t.Errorf("%q: got %s, want %s", value, got, want)
-		}
-	}
-}
-
-func TestWhichDataWithoutASubjectRaisesADoubt(t *testing.T) {
-	d := Sources{Registry: replay(registered("other", 1, 1, `"string"`, ""))}.Decoder("t", false)
-	hasDoubt := func(value []byte) bool {
-		r := &recordbatch.Record{Value: value, HasValue: true}
-		d.DecodeKey(r)
-		got := d.DecodeValue(r)
-		return got != nil && got.HasDoubt()
-	}
-	for value, want := range map[string]bool{
-		framed(2, "\x06abc"):          true,
-		framed(1, "\x08abc"):          true, // a known schema that doesn't fit
-		"\x00\x00\x01\x86\xa7\x06abc": true, // an id of Confluent Cloud
-		framed(1, "\x06abc"):          false,
-		framed(2, "\x04ab"):           false, // 8 bytes
-		framed(0, "\x06abc"):          false,
-		"\x00\x00\x00\x05hello":       false, // a length and a text
-		"\x00h\x00e\x00y":             false, // UTF-16
-	} {
-		if got := hasDoubt([]byte(value)); got != want {
-			t.Errorf("%q: got %v", value, got)
-		}
-	}
-	random := rand.NewChaCha8([32]byte{})
-	hash := make([]byte, 20)
-	for range 100_000 {
-		_, _ = random.Read(hash) // it never fails
-		if hasDoubt(hash) {
-			t.Fatalf("the random bytes %x raise a doubt", hash)
 		}
 	}
 }

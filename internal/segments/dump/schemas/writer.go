@@ -17,9 +17,13 @@ type writer struct {
 	out           []byte
 	depth         int
 	isStrict      bool   // refuse what no serializer writes, even if a deserializer accepts it
-	hasExtraBytes bool   // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
+	hasExtraBytes bool   // the schema doesn't explain all bytes
 	packedAny     *Error // why the first Any that is written in base64 couldn't be unpacked
 	unknownValues int    // how many values are written without their meaning: an enum's as a number, an Any in base64
+
+	// isProbe means that it only matters whether the data fits. Every error is then probeError, which has no reason.
+	isProbe    bool
+	probeError Error
 
 	protobuf protobufState
 }
@@ -35,6 +39,10 @@ func (w *writer) reset(data []byte) {
 }
 
 func (w *writer) fail(format string, args ...any) *Error {
+	if w.isProbe {
+		w.probeError = Error{}
+		return &w.probeError
+	}
 	return &Error{Byte: w.readPosition, Reason: fmt.Sprintf(format, args...)}
 }
 
@@ -93,6 +101,8 @@ func (w *writer) bytes(b []byte) *Error {
 // float writes the shortest number that reads back as x. JSON has no NaN or infinity, so those become strings.
 func (w *writer) float(x float64, bits int) {
 	switch size := math.Abs(x); {
+	case w.isProbe: // formatting costs more than the rest of most records
+		w.literal("0")
 	case math.IsNaN(x):
 		w.literal(`"NaN"`)
 	case math.IsInf(x, 1):
