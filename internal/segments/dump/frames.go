@@ -14,15 +14,6 @@ import (
 
 // This file gives the package schemas the records from which it learns whether keys and values are in a registry's frame.
 
-// stated returns what the flags say about the keys or the values.
-func (o *Options) stated(framing schemas.Framing, class *Decoder) schemas.Stated {
-	s := schemas.Stated{Framing: framing, HasClass: class.isNamed}
-	if o.ValueFormat == ValueDecoded || o.IsRedacted() { // the other formats replace the class in searches too
-		s.LeastSize = class.numberSize
-	}
-	return s
-}
-
 // intactRecords yields the records of a log that producers have written, whatever the dump selects. It skips damaged batches.
 // With the context of the run, it never waits for a worker's turn, so workers may wait for it.
 func intactRecords(ctx context.Context, f io.ReaderAt, size int64) iter.Seq2[*recordbatch.Record, error] {

@@ -7,7 +7,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
+	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/internal/kafka/topics/message"
+	"github.com/kafsck/kafsck/internal/segments/dump/schemas"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -128,6 +130,36 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 		dst = append(dst, " aborted: unknown"...)
 	}
 	return append(dst, '\n')
+}
+
+// appendInternalText appends the contents as Kafka's decoder for the topic prints them.
+func (d *logDump) appendInternalText(dst []byte, prefix string, decoded *topics.Decoded) []byte {
+	start := len(dst)
+	if with, ok := decoded.AppendKey(append(append(dst, prefix...), "key: "...)); ok {
+		dst, prefix = with, " "
+	}
+	if with, ok := decoded.AppendPayload(append(append(dst, prefix...), "payload: "...)); ok {
+		dst = with
+	}
+	if d.Terminal {
+		return quoteFrom(dst, start)
+	}
+	return dst
+}
+
+// keyOrValue appends a key or a value. s is the result of decoding it with a schema, and its JSON is used if there
+// is any. Otherwise asText turns the raw bytes into text. quoteFrom and quoted escape control characters. JSON needs
+// that on a terminal. Bytes that failed to decode always need it, so that the error stays on the same line.
+func (w *recordWriter) keyOrValue(dst, raw []byte, asText *Decoder, s *schemas.Side) []byte {
+	switch {
+	case s.JSON != nil && w.Terminal:
+		return quoteFrom(append(dst, s.JSON...), len(dst))
+	case s.JSON != nil:
+		return append(dst, s.JSON...)
+	case s.Err != nil:
+		return w.value(dst, raw, new(quoted(*asText)))
+	}
+	return w.value(dst, raw, asText)
 }
 
 func (w *recordWriter) headerKeys(dst []byte, r *recordbatch.Record) []byte {

@@ -283,6 +283,23 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 	return shown
 }
 
+// printable returns what may be printed of d. A ValueFormat such as redacted hides the decoded
+// contents, and keeps only the errors that --only-undecodable asks for.
+func (w *renderer) printable(d decoded) decoded {
+	switch {
+	case w.printsRaw, d.schema != nil && d.schema.HasNoSchema():
+		return decoded{}
+	case w.ValueFormat == ValueDecoded:
+		return d
+	case d.schema == nil || !w.OnlyUndecodable:
+		return decoded{}
+	case w.IsRedacted():
+		d.schema.Redact() // the reason in an error could reveal the contents too
+	}
+	d.schema.Key.JSON, d.schema.Value.JSON = nil, nil
+	return d
+}
+
 // addFaultsOf reports the faults in the records of b, unless a wrong checksum or magic explains them.
 func (w *renderer) addFaultsOf(b *recordbatch.Batch) {
 	if b.Valid() {
