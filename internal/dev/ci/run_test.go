@@ -32,7 +32,7 @@ type runner struct {
 
 const standInsForStages = `
 installed() { [ -e "installed/$1" ]; }
-for function in $(compgen -A function stage_ | grep -vx stage_install); do
+for function in $(compgen -A function stage_); do
 	eval "$function() { echo ran ${function#stage_}; [ ${function#stage_} != \"\${FAILING:-}\" ]; }"
 done
 `
@@ -119,10 +119,10 @@ func checksOfTheWorkflow(t *testing.T) (jobs []string) {
 	return jobs
 }
 
-// Each job starts on a machine without packages, whose sudo chooses an old JDK, and together they do what a complete run does.
+// Each job starts on a machine without packages, whose sudo chooses an old JDK, and together they do what ".ci/run all" does.
 func TestGitHubJobsInstallWhatTheirStagesNeed(t *testing.T) {
 	r := newRunner(t)
-	complete := r.mustRun("sudo env CI=true .ci/run")
+	complete := r.mustRun("sudo env CI=true .ci/run all")
 	// The job kafka builds the harness itself, and the job image builds with the real Docker.
 	onGitHub := []string{"harness", "docker"}
 	for _, job := range checksOfTheWorkflow(t) {
@@ -135,6 +135,56 @@ func TestGitHubJobsInstallWhatTheirStagesNeed(t *testing.T) {
 	slices.Sort(onGitHub)
 	if !slices.Equal(onGitHub, complete) {
 		t.Errorf("GitHub runs %v, but a complete run has %v", onGitHub, complete)
+	}
+}
+
+func TestEveryStageIsInATierOrOptional(t *testing.T) {
+	r, script := newRunner(t), manual.Read(t, ".ci/run")
+	forAChange, all := r.mustRun("sudo .ci/run"), r.mustRun("sudo .ci/run all")
+	optional := strings.Fields(regexp.MustCompile(`(?m)^optional_stages='(.*)'$`).FindStringSubmatch(script)[1])
+	var defined []string
+	for _, match := range regexp.MustCompile(`(?m)^stage_(\w+)\(\)`).FindAllStringSubmatch(script, -1) {
+		defined = append(defined, match[1])
+	}
+	listed := slices.Concat(all, optional)
+	slices.Sort(listed)
+	slices.Sort(defined)
+	if !slices.Equal(listed, defined) {
+		t.Errorf("the script defines the stages %v, but those of all and the optional ones are %v", defined, listed)
+	}
+	for _, stage := range forAChange {
+		if !slices.Contains(all, stage) {
+			t.Errorf("all lacks the stage %s", stage)
+		}
+	}
+	for _, stage := range []string{"format", "vet", "lint", "generated", "test", "root", "parity"} {
+		if !slices.Contains(forAChange, stage) {
+			t.Errorf("the check for every change lacks the stage %s", stage)
+		}
+	}
+	for _, stage := range defined {
+		if !strings.Contains(manual.Read(t, "CONTRIBUTING.md"), "`"+stage+"`") {
+			t.Errorf("CONTRIBUTING.md doesn't describe the stage %s", stage)
+		}
+	}
+}
+
+// go test passes if no test has a given name, so the stage parity would lose a renamed test without a word.
+func TestTheComparisonsOfParityExist(t *testing.T) {
+	listed := regexp.MustCompile(`(?m)^\t'(\./\S+) (Test\w+)'$`).FindAllStringSubmatch(manual.Read(t, ".ci/run"), -1)
+	if len(listed) == 0 {
+		t.Fatal("the stage parity lists no tests")
+	}
+	for _, test := range listed {
+		dir, name := test[1], test[2]
+		files, _ := filepath.Glob(dir + "/*_test.go")
+		declaresTest := func(file string) bool {
+			source := manual.Read(t, file)
+			return strings.HasPrefix(source, "//go:build kafka") && strings.Contains(source, "\nfunc "+name+"(")
+		}
+		if !slices.ContainsFunc(files, declaresTest) {
+			t.Errorf("%s has no test %s with the tag kafka", dir, name)
+		}
 	}
 }
 
@@ -158,12 +208,25 @@ func TestWhatMakesCIFail(t *testing.T) {
 		{line: "JAVA_HOME=jdk-26 sudo .ci/run kafka", passes: true, reaches: "kafka"},
 		{line: "FAILING=vet .ci/run vet lint", reaches: "vet"},
 		{line: ".ci/run vet tset", says: "no stage tset"},
+		{line: ".ci/run", says: "maven"},
+		{line: ".ci/run all lint", says: "no stage all"},
 		{line: "FAILING=vet sudo .ci/run", reaches: "format tidy vet generated harness", says: "vet FAILED"},
 	} {
 		stages, out, err := r.run("rm -f installed/*; " + tt.line)
 		passes := err == nil
 		if passes != tt.passes || strings.Join(stages, " ") != tt.reaches || !strings.Contains(out, tt.says) {
 			t.Errorf("want %+v, but got %v\n%s", tt, err, out)
+		}
+	}
+}
+
+func TestAFailedStageFailsItsTierButStopsNoOther(t *testing.T) {
+	r := newRunner(t)
+	for tier, failing := range map[string]string{".ci/run": "parity", ".ci/run all": "long"} {
+		want := len(r.mustRun("sudo " + tier))
+		stages, out, err := r.run("FAILING=" + failing + " sudo " + tier)
+		if err == nil || len(stages) != want || !strings.Contains(out, failing+" FAILED") {
+			t.Errorf("%s ran %d of %d stages, and ended with %v:\n%s", tier, len(stages), want, err, out)
 		}
 	}
 }

@@ -71,6 +71,18 @@ func TestWorkflowsHaveAGoThatBuildsEveryTool(t *testing.T) {
 	}
 }
 
+// A runner's default Java and Python are older than the harness and the recipes need.
+func TestTheChecksChooseTheirJavaAndPython(t *testing.T) {
+	job := jobsOf(t, ".github/workflows/ci.yml")["checks"]
+	jdk := regexp.MustCompile(`(?m)^jdk_release=(\d+)$`).FindStringSubmatch(manual.Read(t, ".ci/run"))[1]
+	if !strings.Contains(job, "JAVA_HOME=$JAVA_HOME_"+jdk+"_X64") {
+		t.Errorf("the job checks doesn't choose JDK %s", jdk)
+	}
+	if !regexp.MustCompile(`setup-python@.*\n +with:\n +python-version: "3\.\d+"`).MatchString(job) {
+		t.Error("the job checks doesn't choose a version of Python")
+	}
+}
+
 // The Containerfile pins one patch release of Go, which goes out of date without a commit.
 func TestImagesAreBuiltWithTheGoOfTheirJob(t *testing.T) {
 	if !regexp.MustCompile(`(?m)^RUN GOTOOLCHAIN=\$GO .* go build `).MatchString(manual.Read(t, "Containerfile")) {

@@ -49,6 +49,8 @@ func requireMainJob(t *testing.T, bin string) {
 
 // go install works from a git URL, and downloads no fixtures.
 func TestInstalledFromGit(t *testing.T) {
+	// The module has a version here, so Go compiles all its packages again.
+	const unoptimised = "-gcflags=github.com/kafsck/kafsck/...=-N -l -dwarf=false"
 	source, dir := repository(t), t.TempDir()
 	output(t, source, "go", "mod", "download")
 	cache := strings.TrimSpace(output(t, dir, "go", "env", "GOMODCACHE"))
@@ -56,7 +58,7 @@ func TestInstalledFromGit(t *testing.T) {
 		"GOPROXY=file://"+cache+"/cache/download", "GOSUMDB=off", "GONOPROXY=github.com/kafsck/kafsck",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+source+".insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/kafsck/kafsck",
 		filepath.Join(strings.TrimSpace(output(t, source, "go", "env", "GOROOT")), "bin", "go"),
-		"install", "-trimpath", "-modcacherw", "github.com/kafsck/kafsck@v0.0.1")
+		"install", "-trimpath", "-modcacherw", unoptimised, "github.com/kafsck/kafsck@v0.0.1")
 	requireNoFixtures(t, filepath.Join(dir, "modules", "cache", "download", "github.com", "kafsck", "kafsck", "@v", "v0.0.1.zip"))
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
