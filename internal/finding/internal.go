@@ -29,12 +29,10 @@ type Internal struct {
 	// brokers before 2.7 accept.
 	NegativeEpoch bool
 	// ImpossibleOffset is the offset in the header of an incomplete batch or in an index entry, if that must be garbage. It
-	// isn't shown, but it helps to recognize the same finding in the saved output of an earlier run.
+	// isn't shown, but keeps the finding's fingerprint unchanged.
 	ImpossibleOffset *int64
 	// InCopy means that a log that is incomplete or lacks records is outside a broker's log dir.
 	InCopy bool
-	// RaisedInCopy means that a torn batch is only an error because no recovery will remove it from a copy.
-	RaisedInCopy bool
 	// MissingEpoch and MissingEpochStart are the entry that an EpochMissing finding is about.
 	MissingEpoch      int32
 	MissingEpochStart int64

@@ -56,7 +56,6 @@ func (a Assessor) rateEnd(p *logdir.Partition, log *logdir.Entry, f *finding.Fin
 		excuse(f, "the broker deletes the directory without reading this file")
 	case known.Closed():
 	case known.InCopy() && isTorn:
-		f.Internal.RaisedInCopy = true
 	case known.InCopy() && p.SegmentOfNamed(log).IsIndexedFrom(f.Position):
 		f.Message += ", but the .index shows that there were batches"
 	default:

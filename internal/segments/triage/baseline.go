@@ -14,6 +14,7 @@ import (
 	"unique"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // Baseline holds the findings of an earlier run, from its NDJSON output, so that a later run can tell known faults
@@ -25,23 +26,12 @@ import (
 // worse now: neither its severity, nor the range and number of what it covers have
 // grown. Findings which say that something could not be checked (Code.Unchecked) are never known.
 //
-// For a wrong index entry, the finding's offsets aren't compared. They say which lookups the entry would misdirect, and
-// releases of kafsck compute that range differently. The same goes for damaged bytes and misplaced batches in a log,
-// whose offsets earlier releases took from the damaged header.
+// The offsets of some findings aren't compared, because they depend on more than the fault. For a wrong index entry, they say
+// which lookups the entry would misdirect. For damaged bytes and misplaced batches, they follow from the neighbours.
 //
 // It keeps about 150 bytes per finding and one copy of each path, whatever the findings' texts.
 type Baseline struct {
 	known map[key]*entry
-	// Old releases of kafsck reported some faults under other codes. former has such findings, by directory.
-	former map[string][]line
-	// pending are the findings of the output being read that belong in former or wrongEntries if an old release
-	// wrote it. Only its last line, the summary, shows that: an old release wrote no format version there.
-	pending []line
-	// wrongEntries has the old releases' findings about index entries, by file.
-	wrongEntries map[string][]line
-	// lastDamage is the latest finding about damaged bytes that was read, which is in lastDamagedFile.
-	lastDamage      key
-	lastDamagedFile string
 }
 
 // key is a digest of the fields that identify a finding.
@@ -54,8 +44,6 @@ type entry struct {
 	code unique.Handle[finding.Code]
 	// nameKey is the finding's key without the directory of its file.
 	nameKey key
-	// joined means that the previous finding now covers this one; see joinDamage.
-	joined bool
 }
 
 // extent is how bad a finding was.
@@ -70,44 +58,15 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 		return false
 	}
 	was := b.entryOf(f)
-	// Two fallbacks are for a baseline from an old release of kafsck. hadUnderAnotherCode finds a fault whose code has
-	// changed since, and hadEntries finds the same wrong index entries, however they were divided among codes.
-	if was == nil {
-		return b.hadUnderAnotherCode(f) || b.hadEntries(f)
-	}
-	now := extentOf(f)
-	if f.Code == finding.OffsetGap { // its severity only says what kafsck knows of the policy, and was lower in earlier releases
-		now.severity = was.severity
-	}
-	return !worse(now, was.extent) || b.hadEntries(f)
+	return was != nil && !worse(extentOf(f), was.extent)
 }
 
 // entryOf returns the earlier finding about the same fault, however bad it was then, or nil.
 func (b *Baseline) entryOf(f *finding.Finding) *entry {
-	withCode := func(code finding.Code) *entry {
-		return b.known[keyOf(string(code), f.File, f.Position, f.Slot, f.Offset)]
-	}
-	if was := withCode(f.Code); was != nil {
-		return was
-	}
-	switch f.Code {
-	case finding.RecordsUncertain: // earlier releases reported some of these as RecordsMissing
-		return withCode(finding.RecordsMissing)
-	case finding.RecordsMissing: // for a partition without any log, earlier releases let the loss begin at 0
-		if f.Position < 0 {
-			return b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, 0)]
-		}
-	case finding.LogTornTail: // earlier releases took a header's leading zeros for a tail of zeros
-		if was := withCode(finding.LogZeroTail); was != nil && was.end == f.EndPosition {
-			return was
-		}
-	}
-	return nil
+	return b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, f.Offset)]
 }
 
-func newBaseline() *Baseline {
-	return &Baseline{known: map[key]*entry{}, former: map[string][]line{}, wrongEntries: map[string][]line{}}
-}
+func newBaseline() *Baseline { return &Baseline{known: map[key]*entry{}} }
 
 // read reads the output of sanity-check --format json: a series of objects, of which only the findings count. They may
 // have been indented or collected in an array, and the outputs of several runs may be concatenated. Any other input is an
@@ -134,8 +93,7 @@ func (b *Baseline) read(r io.Reader) error {
 	if objects == 0 {
 		return errors.New("this isn't a baseline; create one by saving the output of sanity-check --format json")
 	}
-	const noVersion = 0 // an output without a summary counts as an old release's
-	return b.endOutput(noVersion)
+	return nil
 }
 
 // withoutGoNames describes an error of the JSON decoder, whose own text may name the types of this package.
@@ -196,11 +154,10 @@ func (o *savedOffset) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// add adds one object of the output. A finding that an old release may have reported differently is also kept in
-// b.pending (noteFormer), until the summary shows which release wrote it (endOutput).
+// add adds one object of the output.
 func (b *Baseline) add(l line) error {
-	if l.Type == "summary" {
-		return b.endOutput(l.Version)
+	if l.Type == "summary" && l.Version > sanity.FormatVersion {
+		return fmt.Errorf("the baseline has version %d, and this kafsck reads up to version %d: use a newer kafsck", l.Version, sanity.FormatVersion)
 	}
 	if l.Type != "finding" {
 		return nil
@@ -212,7 +169,6 @@ func (b *Baseline) add(l line) error {
 	if err != nil {
 		return err
 	}
-	b.noteFormer(&l)
 	k := keyOf(l.Code, l.File, orMinusOne(l.Position), orMinusOne(l.Slot), orMinusOne(l.Offset))
 	e := extent{
 		severity: severity, end: orMinusOne(l.EndPosition), lastOffset: orMinusOne(l.LastOffset),
@@ -225,7 +181,6 @@ func (b *Baseline) add(l line) error {
 	if next := l.Detail.ContinueOffset; next != nil && code.IsTail() {
 		e.lastOffset = int64(*next) - 1 // it is worse if the next segment is gone too
 	}
-	joined := b.joinDamage(&l, k)
 	// If the baseline has a finding several times, keep the worst value of each field.
 	if was, ok := b.known[k]; ok {
 		e = extent{
@@ -235,7 +190,7 @@ func (b *Baseline) add(l line) error {
 	}
 	file := portable(l.File)
 	b.known[k] = &entry{
-		extent: e, file: unique.Make(file), code: unique.Make(code), joined: joined,
+		extent: e, file: unique.Make(file), code: unique.Make(code),
 		nameKey: keyOf(l.Code, path.Base(file), orMinusOne(l.Position), orMinusOne(l.Slot), orMinusOne(l.Offset)),
 	}
 	return nil
@@ -248,29 +203,9 @@ func isKnownByPosition(code finding.Code, position int64) bool {
 	return position >= 0 && (class == finding.BrokenBytes || hasWrongOffsets)
 }
 
-// joinDamage extends the previous finding to the end of l, if l is damage that begins where that one ends, and reports
-// whether it is. Earlier releases reported the parts of one fault separately.
-func (b *Baseline) joinDamage(l *line, k key) bool {
-	if finding.Code(l.Code).Class() != finding.BrokenBytes || l.Position == nil || l.EndPosition == nil {
-		return false
-	}
-	was := b.known[b.lastDamage]
-	if l.File != b.lastDamagedFile || was.end != *l.Position {
-		b.lastDamage = k
-		b.lastDamagedFile = l.File
-		return false
-	}
-	was.end = *l.EndPosition
-	return true
-}
-
 func extentOf(f *finding.Finding) extent {
-	severity := f.Severity
-	if f.Internal.RaisedInCopy { // earlier releases reported the same damage as a warning
-		severity = min(severity, finding.Warning)
-	}
 	return extent{
-		severity: severity, end: f.EndPosition, lastOffset: f.LastOffset,
+		severity: f.Severity, end: f.EndPosition, lastOffset: f.LastOffset,
 		lastSlot: f.Detail.LastSlot, count: f.Detail.Count,
 	}
 }

@@ -97,16 +97,14 @@ func (t *baselineTracker) see(f *finding.Finding, d Decision) {
 	}
 	file := portable(f.File)
 	was := t.baseline.entryOf(f)
-	t.matchedAny = t.matchedAny || was != nil || d.Known
+	t.matchedAny = t.matchedAny || was != nil
 	if was != nil {
 		t.matched[was] = true
 	}
-	// Older releases divided the wrong entries of an index differently among their findings.
-	mayCoverOthers := t.baseline.wrongEntries[file] != nil
-	if mayCoverOthers || f.Code.Unchecked() || f.Code == finding.FileUnread {
+	if f.Code.Unchecked() || f.Code == finding.FileUnread {
 		t.changedPaths[file] = true
 	}
-	isNew := was == nil && (f.Severity > finding.Info || d.Known)
+	isNew := was == nil && f.Severity > finding.Info
 	if isNew {
 		t.changedPaths[file] = true
 	}
@@ -147,7 +145,7 @@ func (t *baselineTracker) use(run extentOfRun, minSeverity finding.Severity) Bas
 		if use.Unused && use.Outside == nil && len(run.paths) > 0 && !run.reaches(known.File) {
 			use.Outside = &known
 		}
-		isUnmatched := !t.matched[e] && !e.joined && !known.Code.Unchecked() && e.severity >= minSeverity
+		isUnmatched := !t.matched[e] && !known.Code.Unchecked() && e.severity >= minSeverity
 		if isUnmatched && run.wouldFind(known) && !t.hasChanged(known.File) {
 			use.Gone = append(use.Gone, known)
 		}

@@ -75,13 +75,3 @@ func describeUse(use BaselineUse) string {
 	}
 	return strings.TrimSpace(strings.Join(append(words, use.FoundAs), " "))
 }
-
-func TestLossOfAllLogsStaysKnownWithItsCorrectedOffsets(t *testing.T) {
-	was := finding.At(finding.RecordsMissing, "in/a-0/00000000000000001800.log")
-	was.Offset, was.LastOffset = 0, 2195
-	is := was
-	is.Offset = 1800
-	if !baselineOf(t, &was).Has(&is) || baselineOf(t, &is).Has(&was) {
-		t.Error("only the smaller loss may count as known")
-	}
-}

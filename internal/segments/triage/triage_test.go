@@ -51,7 +51,7 @@ func TestJudge(t *testing.T) {
 		{"a doubt", Rules{FailOn: finding.Error}, doubt, Decision{Shown: true, Outcome: outcome.Incomplete}},
 		{"a doubt at warning", Rules{FailOn: finding.Warning}, doubt, Decision{Shown: true, Outcome: outcome.Damage}},
 		{"an ignored doubt", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.OffsetGap}}, doubt, Decision{}},
-		{"a gap that was a note", Rules{FailOn: finding.Error, Baseline: baselineOf(t, info)}, doubt, Decision{Shown: true, Known: true}},
+		{"a gap that was a note is worse now", Rules{FailOn: finding.Error, Baseline: baselineOf(t, info)}, doubt, Decision{Shown: true, Outcome: outcome.Incomplete}},
 		{"warning at warning", Rules{FailOn: finding.Warning}, warn, Decision{Shown: true, Outcome: outcome.Damage}},
 		{"info at info", Rules{FailOn: finding.Info}, info, Decision{Shown: true, Outcome: outcome.Damage}},
 		{"info at warning", Rules{FailOn: finding.Warning}, info, Decision{Shown: true}},
@@ -137,6 +137,39 @@ func TestBaselineMatches(t *testing.T) {
 		if got := b.Has(f); got != c.known {
 			t.Errorf("%s: known %v, want %v", name, got, c.known)
 		}
+	}
+}
+
+// No code stands in for another, and no finding may become more severe, whether or not the baseline has its summary.
+func TestABaselineOnlyExcusesTheSameCodeAndNothingWorse(t *testing.T) {
+	var codes []finding.Code
+	for _, e := range finding.Explanations() {
+		codes = append(codes, e.Code)
+	}
+	for _, was := range codes {
+		known := sample(was)
+		known.Severity = finding.Warning
+		for _, summary := range []string{"", `{"type":"summary"}`, `{"type":"summary","version":1}`} {
+			b, err := readBaseline(strings.NewReader(string(known.AppendJSON(nil)) + "\n" + summary))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, code := range codes {
+				for _, severity := range []finding.Severity{finding.Info, finding.Warning, finding.Error} {
+					f := sample(code)
+					f.Severity = severity
+					if want := code == was && severity <= known.Severity && !code.Unchecked(); b.Has(f) != want {
+						t.Errorf("a warning %s and the summary %q: the %s %s is known: %t", was, summary, severity, code, !want)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestNewerBaselineIsRefused(t *testing.T) {
+	if _, err := readBaseline(strings.NewReader(`{"type":"summary","version":2}`)); err == nil || !strings.Contains(err.Error(), "version 2") {
+		t.Error(err)
 	}
 }
 
