@@ -82,7 +82,7 @@ func TestALostCheckpointIsReported(t *testing.T) {
 }
 
 // Only a fixture loses the batches that the leader epochs show as deleted. A rescue keeps them, and leaves the question
-// open if their checkpoint was lost.
+// open.
 func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 	everything := Options{Range: &offsets.Span{First: 0, Last: 3}}
 	for name, c := range map[string]struct {
@@ -96,7 +96,7 @@ func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 		"a fixture from a copy":             {log: "a b c d", isCopy: true, options: everything, batches: 2},
 		"a rescue":                          {log: "a b c d", batches: 4, isInQuestion: true},
 		"a rescue whose epochs may be late": {log: "a | b c d", batches: 4, isInQuestion: true},
-		"a rescue from a copy":              {log: "a b c d", isCopy: true, batches: 4},
+		"a rescue from a copy":              {log: "a b c d", isCopy: true, batches: 4, isInQuestion: true},
 		"for another log dir":               {log: "a b c d", isMoved: true},
 	} {
 		dir := replicaOf(t, c.log)
@@ -128,6 +128,23 @@ func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 	}
 }
 
+func TestACopyWithDeletedRecordsOnlyGoesIntoALogDirThatHidesThem(t *testing.T) {
+	const log, deletedBelow = "a b c d", 2
+	for startOfTarget := range int64(4) {
+		copied, target := replicaOf(t, log), replicaOf(t, log)
+		if err := os.WriteFile(filepath.Join(copied, "leader-epoch-checkpoint"), fmt.Appendf(nil, "0\n1\n0 %d\n", deletedBelow), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		deleteBelow(t, target, startOfTarget)
+		r := new(result)
+		request := Request{OutDir: filepath.Join(t.TempDir(), "out"), For: asLogDir(t, target)}
+		err := call{Paths: []string{copied}, Request: request}.run(t.Context(), nil, r.tell)
+		if isHidden := startOfTarget >= deletedBelow; (err == nil) != isHidden || (len(r.summaries) > 0) != isHidden {
+			t.Errorf("the target starts at offset %d: %d partitions were salvaged: %v", startOfTarget, len(r.summaries), err)
+		}
+	}
+}
+
 // hasLostLogStart reports whether kafsck status asks about the first records of a partition.
 func hasLostLogStart(t *testing.T, logDir, name string) bool {
 	t.Helper()
@@ -150,6 +167,10 @@ func TestTheResultAsksAboutEveryLostLogStart(t *testing.T) {
 		dir := replicaOf(t, log)
 		if err := os.WriteFile(filepath.Join(dir, "leader-epoch-checkpoint"), fmt.Appendf(nil, "0\n1\n0 %d\n", start), 0o600); err != nil {
 			t.Fatal(err)
+		}
+		ofCopy := salvage(t, call{Paths: []string{dir}})
+		if got := hasLostLogStart(t, filepath.Dir(ofCopy.dir), "t-0"); got != (start > 0) {
+			t.Errorf("epochs from offset %d: in question in the result of a copy: %v", start, got)
 		}
 		inSource := hasLostLogStart(t, asLogDir(t, dir), "t-0")
 		request := Request{OutDir: filepath.Join(t.TempDir(), "out")}

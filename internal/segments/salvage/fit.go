@@ -24,6 +24,8 @@ type Fit struct {
 	Restart bool
 	// HidesDeleted means that the existing partition is the first replica, and that its checkpoint has the log start offset.
 	HidesDeleted bool
+	// logStart is what the checkpoint of the log dir has for the existing partition.
+	logStart int64
 }
 
 // fit matches each job with its partition in the --for log dir, and drops the jobs that have none there.
@@ -91,7 +93,8 @@ func (j *Job) fitTo(p *logdir.Partition) error {
 		return id != statefile.ZeroUUID || epoch >= leaderepoch.History(r.partition.ValidEpochs()).Latest()
 	}
 	j.Fit = &Fit{Path: p.Path, TopicID: id, Restart: !slices.ContainsFunc(j.Replicas, sameTopic)}
-	j.Fit.HidesDeleted = logdir.Same(j.Replicas[0].Path, p.Path) && situation.LogStartOf(p).Checkpointed() >= j.LogStart
+	j.Fit.logStart = situation.LogStartOf(p).Checkpointed()
+	j.Fit.HidesDeleted = logdir.Same(j.Replicas[0].Path, p.Path) && j.Fit.logStart >= j.LogStart
 	return nil
 }
 

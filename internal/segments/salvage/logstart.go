@@ -10,8 +10,8 @@ import (
 )
 
 // This file decides what becomes of the records that only the leader epochs show as deleted. A fixture is meant for other
-// people, and leaves them out. Any other result may be the last copy, so it keeps them. If the source has lost its checkpoint,
-// the checkpoints of the result lack the partition too, so that kafsck status asks the same question about both.
+// people, and leaves them out. Any other result may be the last copy, so it keeps them. The checkpoints of the result then lack
+// the partition, as if they had lost it, so that kafsck status asks about these records before a broker serves them.
 
 // suggestedStart is the log start offset that the leader epochs of a source show.
 type suggestedStart struct {
@@ -44,11 +44,21 @@ func (s *suggestedStart) doubt() error {
 // another replica proves settles that.
 func (j *Job) hasLostStart() bool {
 	s := j.suggestedStart
-	return s != nil && !s.Remote && s.isLost && j.LogStart <= 0
+	return s != nil && !s.Remote && j.LogStart <= 0
 }
 
-// heedSuggestedStarts applies the suggested starts to the results, and says how. It drops the jobs that would bring deleted
-// records into another log dir, where nothing hides them.
+// revivesDeleted reports whether the result would bring deleted records into another log dir, where nothing hides them.
+func (j *Job) revivesDeleted() bool {
+	s := j.suggestedStart
+	if j.Fit == nil || logdir.Same(j.Fit.Path, s.source.Path) {
+		return false
+	}
+	isCopy := !situation.IsInUse(s.source.LogDir())
+	return s.isLost || isCopy && j.hasLostStart() && j.Fit.logStart < s.Offset
+}
+
+// heedSuggestedStarts applies the suggested starts to the results, and says how. It drops the jobs that would revive deleted
+// records.
 func (n *session) heedSuggestedStarts() {
 	n.jobs = slices.DeleteFunc(n.jobs, func(j *Job) (isRefused bool) {
 		s := j.suggestedStart
@@ -56,14 +66,13 @@ func (n *session) heedSuggestedStarts() {
 			return false
 		}
 		records := fmt.Sprintf("the records of %s before offset %d, which its leader epochs show as deleted", j.Name, s.Offset)
-		isForOtherLogDir := j.Fit != nil && !logdir.Same(j.Fit.Path, s.source.Path)
 		switch {
 		case n.makesFixture():
 			j.LogStart = s.Offset
 			n.listener.Note("note: the result leaves out %s", records)
-		case isForOtherLogDir && s.isLost:
+		case j.revivesDeleted():
 			n.listener.ReportIfError(fmt.Errorf("%s: not salvaged, because nothing in %s would hide its deleted records. "+
-				"Decide about them first with kafsck repair, either in the source or in a result without --for", s.source.Path, n.For))
+				"Decide about them first with kafsck repair, either in the source's log dir or in a result without --for", s.source.Path, n.For))
 			return true
 		case j.Fit == nil && j.hasLostStart():
 			n.listener.Note("note: the result keeps %s. Before you start a broker on it, run kafsck status on it, which asks whether to hide them", records)
