@@ -32,6 +32,27 @@ func captureTornFile(f *fault) advice.Step {
 	return step
 }
 
+// stopConversion returns the step for converted line endings, which are the steps of that finding. A repair is only the last
+// resort, because it may lose records of which git still has the originals, and git would convert its result again.
+func stopConversion(f *fault) advice.Step {
+	explanation, _ := finding.Explain(finding.LogTextConverted)
+	inGit, fromOriginals, withoutOriginals := explanation.Next[0], explanation.Next[1], explanation.Next[2]
+	lastResort := seeRepairPlan
+	if f.place == inCopy {
+		lastResort = healConvertedLogs
+	}
+	step := because("a program has converted the line endings in these files", advice.Do(inGit.Do))
+	step.More = []advice.Step{advice.Do(fromOriginals.Do), lastResort(f).WithInstruction(withoutOriginals.Do)}
+	return step
+}
+
+func healConvertedLogs(f *fault) advice.Step {
+	converted := *f
+	converted.Finding = f.peers[slices.IndexFunc(f.peers, isConversion)]
+	converted.partition, converted.logDir = partitionAndLogDir(f.store, converted.File)
+	return salvage(&converted, "--heal")
+}
+
 func captureArchivedFiles(*fault) advice.Step {
 	return because(archivesStay,
 		orAccept(advice.Do("capture the files again. If the originals are damaged too, run kafsck on them to get advice on a repair")))
@@ -103,8 +124,8 @@ func SalvageFlags(findings []*finding.Finding) advice.Command {
 
 // salvage returns the step that copies the intact records of all partitions with an error in a log. For a loose log, it
 // names no other file, because salvage would merge them into one partition, and they may be unrelated.
-func salvage(f *fault) advice.Step {
-	flags := SalvageFlags(f.peers)
+func salvage(f *fault, moreFlags ...string) advice.Step {
+	flags := SalvageFlags(f.peers).Args(moreFlags...)
 	switch {
 	case !isInLooseLog(f):
 		return advice.Salvage(partitionsOf(f.peers, f.Finding), flags...)

@@ -80,6 +80,30 @@ func TestTheTableCoversAllFaultsAndPlaces(t *testing.T) {
 	}
 }
 
+// Git converts all files of a folder, so any other error may come with the finding that shows the cause.
+func TestConvertedLineEndingsAlwaysLeadToGit(t *testing.T) {
+	c := drawn.New(t, "a|b")
+	copied := filepath.Join(t.TempDir(), "t-0")
+	c.Must(os.CopyFS(copied, os.DirFS(c.Replica(0))))
+	for dir, lastResort := range map[string]string{copied: "--heal", c.Replica(0): "kafsck repair"} {
+		s, err := store.Open(t.Context(), []string{dir}, store.Options{})
+		c.Must(err)
+		converted := finding.At(finding.LogTextConverted, filepath.Join(dir, batchtest.FileName(0, ".log")))
+		for code, suffix := range map[finding.Code]string{
+			finding.LogTextConverted: ".log", finding.LogTornTail: ".log", finding.RecordsMissing: ".log", finding.BatchCRCMismatch: ".log",
+			finding.IndexNotIncreasing: ".index", finding.SnapshotSize: ".snapshot",
+		} {
+			other := finding.At(code, filepath.Join(dir, batchtest.FileName(2, suffix)))
+			other.Severity = finding.Error
+			step := Next(s, []*finding.Finding{&other, &converted})
+			if !strings.Contains(step.Instruction, `"* -text"`) || step.Line() != "" || !strings.Contains(step.More[len(step.More)-1].Line(), lastResort) {
+				t.Errorf("%s in %s: %+v", code, dir, step)
+			}
+		}
+		c.Must(s.Close())
+	}
+}
+
 func TestAdviceForACopySpeaksOfNoBroker(t *testing.T) {
 	c := drawn.New(t, "a|b")
 	copied := filepath.Join(t.TempDir(), "t-0")
