@@ -2,6 +2,9 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
+// indexPointsIntoBatch can make a read find any size, and most often 0, because a batch has many fields that begin with zeros.
+var indexPointsIntoBatch = Possibility{finding.IndexPositionNotABatch, "An index points into a batch, so the broker reads other bytes as a size. Rebuild the index."}
+
 // logReasons explain messages about the content of segments.
 var logReasons = []Reason{
 	{
@@ -72,11 +75,12 @@ var logReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
 		Code:  finding.LogZeroTail,
-		Title: "a log has zeros where a batch should begin",
-		Why:   "A size of 0 means that nothing was written there, or that the file system lost it.",
+		Title: "a read finds zeros where it expects a batch",
+		Why:   "A size of 0 means that the log has no data there, or that the read began at a wrong position.",
 		PossibleCauses: []Possibility{
 			{finding.LogZeroTail, "The zeros are at the end of the log. A power loss can leave them there. They are also normal in a preallocated log that is in use or whose broker was killed. Run Kafka's tools only on a copy of such a log."},
 			{finding.LogZeroHole, "The zeros are in the middle of the log. Log recovery would delete the intact records after them."},
+			indexPointsIntoBatch,
 		},
 		recognisedBy: []finding.Message{
 			{Exception: "CorruptRecordException", Text: "Found record size 0 … smaller than minimum"},
@@ -219,7 +223,7 @@ var logReasons = []Reason{
 		Why:   "If a consumer or a follower got this, check the partition's leader. Don't delete the segment: intact records may follow.",
 		PossibleCauses: []Possibility{
 			{finding.BatchBadSize, "A crash, a full disk or a failing disk damaged the segment."},
-			{finding.IndexPositionNotABatch, "An index points into a batch, so the broker reads other bytes as a size. Rebuild the index."},
+			indexPointsIntoBatch,
 		},
 		recognisedBy: []finding.Message{
 			{Exception: "CorruptRecordException", Text: "Found record size … smaller than minimum"},

@@ -202,6 +202,21 @@ func TestMessagesThatProveNoCauseListSeveral(t *testing.T) {
 	}
 }
 
+// The bytes at which a wrong index entry points can be any size.
+func TestEverySizeThatIsTooSmallMayComeFromAnIndex(t *testing.T) {
+	const overhead = 14
+	for size := -2; size < overhead; size++ {
+		for _, format := range []string{
+			"CorruptRecordException: Found record size %d smaller than minimum record overhead (14) in file /data/t-0/00000000000000000000.log.",
+			"CorruptRecordException: Record size %d is less than the minimum record overhead (14)",
+		} {
+			if got := diagnose(t, fmt.Sprintf(format, size)); !slices.Contains(got.PossibleCauses, indexPointsIntoBatch) {
+				t.Errorf(format+": %+v", size, got.PossibleCauses)
+			}
+		}
+	}
+}
+
 func TestEveryCauseEndsWithStatus(t *testing.T) {
 	reasons := slices.AppendSeq(append(allReasons(), &unknown, &loading, &stoppedWhileLoading, &stoppedWhileStarting), maps.Values(timeUnitReasons))
 	for _, r := range reasons {
