@@ -50,6 +50,9 @@ type Remedy struct {
 	Bounds facts.Bounds
 	// Ranges are their offsets, which may leave out some between FirstOffset and LastOffset. It is nil if only those are known.
 	Ranges offsets.Spans
+	// Repaired are the offsets that a planned repair gives up, or else those that it restores. It is only set if the offsets
+	// above are others, because they are what startup would remove.
+	Repaired offsets.Spans
 	// StartUnknown means that retention may have deleted some of them, because the replica's files are gone.
 	StartUnknown bool
 	// LikelyLogStart is a log start offset that only the replica's leader epochs suggest, or 0.

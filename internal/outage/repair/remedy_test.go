@@ -30,6 +30,18 @@ func TestARemedySaysWhatHappensToTheLog(t *testing.T) {
 	}.Check(t, func(s *scene) string { return s.plan().remedy().Why })
 }
 
+func TestARemedyNamesTheOffsetsOfItsRepairAndNotThoseOfStartup(t *testing.T) {
+	const log, lastOffset = "abcde", 4
+	for damaged := range int64(lastOffset) {
+		for name, s := range map[string]*scene{"given up": kraft(t, log), "restored": kraft(t, log, log).cleanShutdown(1)} {
+			remedy := s.zero(0, damaged).plan().remedyOf(0)
+			if !slices.Equal(remedy.Repaired, offsets.Between(damaged, damaged+1)) || remedy.LastOffset != lastOffset {
+				t.Errorf("offset %d is %s: the repair is about %v, and startup removes up to offset %d", damaged, name, remedy.Repaired, remedy.LastOffset)
+			}
+		}
+	}
+}
+
 func TestASourceOnTheSameBrokerIsNamedByItsPath(t *testing.T) {
 	o := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).plan()
 	o.replica(1).Seen.Node = 0

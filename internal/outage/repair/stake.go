@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/outage/facts/survey"
 	"github.com/kafsck/kafsck/internal/outage/repair/decision"
 	"github.com/kafsck/kafsck/internal/outage/repair/planned"
+	"github.com/kafsck/kafsck/internal/outage/repair/rewrite"
 )
 
 // Affected returns the problem's Records with their bounds.
@@ -83,6 +84,7 @@ func (problem *Remedy) count() {
 	case problem.keepsOwnCount():
 	case problem.shortensLog() && !isMissing:
 		problem.setLoss(p.LossAfterStartup(r, everywhere).Removed)
+		problem.Repaired = problem.repairedOffsets()
 	case problem.Code.Class().HarmsLog() && problem.concernsRecords():
 		problem.setLoss(p.LossIn(r))
 	}
@@ -91,6 +93,20 @@ func (problem *Remedy) count() {
 		problem.Bounds = problem.AtStake.Bounds
 		problem.AtStake = nil
 	}
+}
+
+// repairedOffsets returns the value for Repaired, or nil if the advice isn't to repair the log.
+func (problem *Remedy) repairedOffsets() offsets.Spans {
+	p, r := problem.replica.Partition.Seen, problem.replica
+	if repairsLog := problem.Action == advice.ToSave || problem.Action == advice.ToRestore; !repairsLog || !problem.IsFixedByPlan() {
+		return nil
+	}
+	if r.Rewritten {
+		if givenUp := rewrite.Losses(r.Log); givenUp != nil {
+			return p.LossOf(givenUp).Extent()
+		}
+	}
+	return p.LossIn(r.Seen).Extent()
 }
 
 // withoutSnapshot leaves out the missing offsets of a metadata log that its newest snapshot covers. The problem begins

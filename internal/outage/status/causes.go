@@ -25,7 +25,7 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss survey.Loss,
 	ofCause.Records = cmp.Or(loss.Records, -1)
 	ofCause.Bounds = loss.Bounds
 	ofCause.AtStake = nil
-	ofCause.Ranges = nil
+	ofCause.Ranges, ofCause.Repaired = nil, nil
 	second := s.problemObject(names, &ofCause, commands)
 	own.AtStake = nil
 	own.Bounds = p.Bounds
@@ -34,6 +34,8 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss survey.Loss,
 		own.FirstOffset = number(names, p.Finding.Offset)
 		own.LastOffset = number(names, p.Finding.LastOffset)
 		own.Ranges = nil
+	} else if p.Repaired != nil { // those are the offsets of the cause
+		own.Ranges = offsets.Spans{offsetsOf(p.Finding)}
 	}
 	if own.ToDo != "" {
 		own.ToDo = "repair it, which loses no records here"
@@ -71,7 +73,11 @@ func isAtLoss(f *finding.Finding, l survey.Loss) bool {
 	if f.Offset < 0 {
 		return false
 	}
-	span := offsets.Span{First: f.Offset, Last: max(f.Offset, f.LastOffset)}
+	span := offsetsOf(f)
 	reachesUnknownEnd := l.UnknownFrom != nil && span.Last >= *l.UnknownFrom
 	return l.Offsets.Touches(span) || reachesUnknownEnd
+}
+
+func offsetsOf(f *finding.Finding) offsets.Span {
+	return offsets.Span{First: f.Offset, Last: max(f.Offset, f.LastOffset)}
 }

@@ -236,7 +236,8 @@ type ProblemObject struct {
 	LostEnd bool `json:"lostEnd,omitempty"`
 	// ToDo is what the screen's advice does about the problem, whereas Why describes its own Command. It is "" without advice.
 	ToDo string `json:"-"`
-	// Ranges are the affected offsets if intact records separate them, and otherwise nil.
+	// Ranges are the offsets that go with ToDo, if they aren't all from FirstOffset to LastOffset. Intact records may separate
+	// them, or a repair may only concern a part of what startup would remove.
 	Ranges offsets.Spans `json:"-"`
 }
 
@@ -428,6 +429,9 @@ func (s *Report) problemObject(names Names, p *repair.Remedy, commands Commands)
 	if commands == WithCommands {
 		o.Command = jsonvalue.OrNull(p.Step.Line())
 		o.ToDo = s.toDoAbout(p)
+		if p.Repaired != nil && p.Code.Class().HarmsLog() {
+			o.Ranges = p.Repaired
+		}
 	}
 	return o
 }

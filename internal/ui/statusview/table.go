@@ -58,8 +58,10 @@ func (v statusView) problemTexts() func(*status.DamageRow) []string {
 			detail += " in " + x.Path
 		}
 		switch {
-		case x.Ranges != nil:
+		case len(x.Ranges) > 1:
 			detail += ", " + x.Ranges.String()
+		case len(x.Ranges) == 1:
+			detail += ui.LossOffsets(x.Ranges[0].First, x.Ranges[0].Last)
 		case x.NamesAffectedOffsets():
 			detail += ui.LossOffsets(int64(x.FirstOffset), int64(x.LastOffset))
 		}
