@@ -18,7 +18,7 @@ func (s *Store) SuggestedInterval(p *logdir.Partition) (int64, bool) {
 	if p == nil {
 		return 0, false
 	}
-	guess, isGuess := s.configuredInterval(p)
+	guess, isGuess := s.ConfiguredInterval(p)
 	if !isGuess {
 		return 0, false
 	}
@@ -34,7 +34,7 @@ func (s *Store) SuggestedInterval(p *logdir.Partition) (int64, bool) {
 func (s *Store) LikelyInterval(p *logdir.Partition) int64 {
 	k := s.cache.Load()
 	return loadOrStore(k, k.intervals, p.Path, sync.OnceValue(func() int64 {
-		configured, isGuess := s.configuredInterval(p)
+		configured, isGuess := s.ConfiguredInterval(p)
 		if !isGuess {
 			return configured
 		}
@@ -45,8 +45,8 @@ func (s *Store) LikelyInterval(p *logdir.Partition) int64 {
 	}))()
 }
 
-// configuredInterval returns the interval from Config, and whether the real one may be different.
-func (s *Store) configuredInterval(p *logdir.Partition) (interval int64, isGuess bool) {
+// ConfiguredInterval returns the interval from Config, and whether the real one may be different.
+func (s *Store) ConfiguredInterval(p *logdir.Partition) (interval int64, isGuess bool) {
 	c := s.Config(p)
 	// The interval is no guess either if some source sets it, and the topic's own settings were seen.
 	isSet := c.TopicKnown() && c.IndexInterval.Source != FromDefault

@@ -35,6 +35,8 @@ type Report struct {
 	// Count says how many entries are right, wrong or stale. Stale ones are left over from before a truncation.
 	Count   indexcheck.Count
 	Spacing indexcheck.Spacing // the values of index.interval.bytes that fit an .index
+	// ConfiguredInterval is the partition's index.interval.bytes. It is only Known if no unread setting can override it.
+	ConfiguredInterval store.Setting[int64]
 	// Distances has statistics of the distances between entries. Entries sets it, unless some entries are wrong.
 	Distances indexfile.Distances
 	// MaxIndexSize is the partition's segment.index.bytes. Full means that the index has reached it, which made the
@@ -74,7 +76,7 @@ func ReportsIn(ctx context.Context, s *store.Store, targets []*logdir.Target) it
 				}
 				continue
 			}
-			maxIndexSize := s.Config(v.Partition).MaxIndexSize
+			settings := settingsOf(s, v.Partition)
 			for i := range segments {
 				segment := &segments[i]
 				files := segment.Indexes()
@@ -95,7 +97,7 @@ func ReportsIn(ctx context.Context, s *store.Store, targets []*logdir.Target) it
 				if err == nil && t.File != nil && suggestsLongerLog(x) {
 					x.Lost = assess.In(s).MissingIn(v.Partition, v.Partition.OffsetsOf(segment.BaseOffset)).Proved()
 				}
-				if err != nil || !yieldReports(t, v, segment, x, maxIndexSize, yield) {
+				if err != nil || !yieldReports(t, v, segment, x, settings, yield) {
 					return
 				}
 				if t.File == nil { // another named index may need the same log
@@ -139,12 +141,22 @@ func requestedSegments(s *store.Store, t *logdir.Target, segments []logdir.Segme
 	return nil, fmt.Errorf("%s: not an .index, .timeindex or .txnindex; pass one of those, a .log, or a partition directory", t.Path)
 }
 
+// indexSettings are the settings with which a broker writes the indexes of a partition.
+type indexSettings struct{ maxIndexSize, interval store.Setting[int64] }
+
+func settingsOf(s *store.Store, p *logdir.Partition) indexSettings {
+	config := s.Config(p)
+	_, isGuess := s.ConfiguredInterval(p)
+	config.IndexInterval.Known = !isGuess
+	return indexSettings{config.MaxIndexSize, config.IndexInterval}
+}
+
 // yieldReports yields a report for each index of a checked segment, and returns whether to continue.
-func yieldReports(t *logdir.Target, v *logdir.View, segment *logdir.Segment, x *checks.Indexes, maxIndexSize store.Setting[int64], yield func(*Report, error) bool) bool {
+func yieldReports(t *logdir.Target, v *logdir.View, segment *logdir.Segment, x *checks.Indexes, settings indexSettings, yield func(*Report, error) bool) bool {
 	reports := reportsOf(segment, x)
 	for i, r := range reports {
 		r.Named = t.File != nil && !t.FoundBySearch
-		r.MaxIndexSize = maxIndexSize
+		r.MaxIndexSize, r.ConfiguredInterval = settings.maxIndexSize, settings.interval
 		r.Full = r.causedRoll(v.Partition)
 		if i == len(reports)-1 {
 			r.Findings = slices.Concat(r.Findings, x.Damage, x.Lost)
@@ -225,12 +237,13 @@ func newReport(file *logdir.Entry, x *checks.Indexes) *Report {
 	return r
 }
 
-// Interval returns an index.interval.bytes with which the index could have been written.
+// Interval returns an index.interval.bytes with which the index could have been written. That is the configured one
+// if it fits.
 func (r *Report) Interval() (int64, bool) {
 	if r.HasGarbage() {
 		return 0, false
 	}
-	return r.Spacing.Suggest(store.DefaultIndexInterval)
+	return r.Spacing.Suggest(r.ConfiguredInterval.Value)
 }
 
 // HasGarbage reports whether entries are wrong. Statistics about them would mean nothing.
