@@ -111,6 +111,16 @@ printf '[Service]\nSystemCallFilter=~cachestat\n' >/run/systemd/system/kafsck-sc
 systemctl daemon-reload
 `
 
+// copyToUsersFolders gives the unit two other log dirs, in the directories that a sandbox usually hides.
+const copyToUsersFolders = `
+mkdir -p /home/kafka
+for logDir in /home/kafka/logs /tmp/kafka-logs; do cp -a /var/lib/kafka/data $logDir; done
+cp /etc/default/kafsck /settings
+echo 'LOG_DIRS="/home/kafka/logs /tmp/kafka-logs"' >>/etc/default/kafsck
+`
+
+const restoreTheSettings = "mv /settings /etc/default/kafsck\n"
+
 // tryUnit installs a deb, and checks that its unit verifies the logs inside its sandbox, and only fails for damage.
 func tryUnit(t *testing.T, deb string) {
 	if os.Getuid() != 0 {
@@ -131,6 +141,7 @@ func tryUnit(t *testing.T, deb string) {
 	healthy := []string{"Result=success\n", `kafsck_findings{severity="error"} 0`, `kafsck_verified_bytes{age="never"} 0`}
 	requireOutput(installTheTimer+startTheUnit, healthy...)
 	requireOutput(refuseCachestat+startTheUnit, healthy...)
+	requireOutput(copyToUsersFolders+startTheUnit+restoreTheSettings, healthy...)
 	flipBit(t, log)
 	requireOutput(startTheUnit, "ExecMainStatus=3\n", "kafsck-scrub.service loaded failed", "batch-crc-mismatch", `kafsck_findings{severity="error"} 1`)
 }
