@@ -280,35 +280,39 @@ func Config(settings string, logDirs ...string) Change {
 	})
 }
 
-// Packed replaces the log dir by an archive that was made while the broker ran, at the time of the clock. The broker wrote
-// its log start offsets and the files that match during the copy, and all others before it.
+// Archived replaces the log dir by an archive that was made at the time of the clock.
+var Archived = archive()
+
+// Packed is Archived for a running broker, which wrote its log start offsets and the files that match during the copy.
 func Packed(changedMeanwhile ...string) Change {
-	return Do(func(c *Cluster) {
-		changed := append(c.matching(changedMeanwhile...), c.Path(LogStarts))
+	return archive(append(changedMeanwhile, LogStarts)...)
+}
+
+func archive(changedMeanwhile ...string) Do {
+	return func(c *Cluster) {
+		changed := c.matching(changedMeanwhile...)
 		var data bytes.Buffer
-		archive := tar.NewWriter(&data)
+		w := tar.NewWriter(&data)
 		c.Must(filepath.WalkDir(c.Path("."), func(path string, entry fs.DirEntry, err error) error {
 			c.Must(err)
-			header := tar.Header{Name: filepath.ToSlash(path[len(c.Root)+1:]), Mode: 0o755, ModTime: c.Now.Add(-time.Minute)}
-			var content []byte
-			switch {
-			case entry.IsDir():
+			header := tar.Header{Name: filepath.ToSlash(path[len(c.Root)+1:]), Mode: 0o755, ModTime: c.Now}
+			if entry.IsDir() {
 				header.Typeflag = tar.TypeDir
-				header.ModTime = c.Now
-			case slices.Contains(changed, path):
-				header.ModTime = c.Now.Add(10 * time.Second)
-				fallthrough
-			default:
-				content = c.Read(path)
-				header.Size = int64(len(content))
+				return w.WriteHeader(&header)
 			}
-			c.Must(archive.WriteHeader(&header))
-			_, err = archive.Write(content)
+			header.ModTime = c.Now.Add(-time.Minute)
+			if slices.Contains(changed, path) {
+				header.ModTime = c.Now.Add(10 * time.Second)
+			}
+			content := c.Read(path)
+			header.Size = int64(len(content))
+			c.Must(w.WriteHeader(&header))
+			_, err = w.Write(content)
 			return err
 		}))
-		c.Must(archive.Close())
-		With{Write("../packed.tar", data.Bytes()), Withheld}.apply(c)
+		c.Must(w.Close())
+		c.Apply(Write("../packed.tar", data.Bytes()), Withheld)
 		c.Dirs = slices.Insert(c.Dirs, 0, c.Path("../packed.tar"))
 		c.Options.Archives = true
-	})
+	}
 }

@@ -50,6 +50,7 @@ func TestTheStateOfAnOldFile(t *testing.T) {
 func TestWhatAPlanSaysAboutItsLog(t *testing.T) {
 	fault := &finding.Finding{Severity: finding.Error}
 	warning := &finding.Finding{Severity: finding.Warning}
+	zeros := &finding.Finding{Severity: finding.Warning, Detail: finding.Detail{MayHideBatches: true}}
 	lost := []finding.Finding{*fault}
 	type verdict struct{ isDamaged, leavesError, isRefused bool }
 	for _, c := range []struct {
@@ -67,6 +68,9 @@ func TestWhatAPlanSaysAboutItsLog(t *testing.T) {
 		{"cut", rebuild.Plan{Lost: lost}, verdict{true, true, false}},
 		{"cut by a crash", rebuild.Plan{Lost: lost, LostEnd: true}, verdict{false, true, false}},
 		{"refused", rebuild.Plan{Damage: new(rebuild.Damage), Err: rebuild.ErrDamaged}, verdict{true, true, true}},
+		{"refused for another reason", rebuild.Plan{Damage: &rebuild.Damage{Tail: true}, Err: fs.ErrPermission}, verdict{false, false, true}},
+		{"zeros that may hide batches", rebuild.Plan{Damage: &rebuild.Damage{Tail: true}, DamagedBytes: zeros}, verdict{true, false, false}},
+		{"such zeros after a crash", rebuild.Plan{Damage: &rebuild.Damage{Tail: true}, DamagedBytes: zeros, LostEnd: true}, verdict{}},
 		{"deleted by a broker", rebuild.Plan{Err: new(logdir.GoneError)}, verdict{}},
 	} {
 		c.plan.Log = "t-0/0.log"
@@ -123,5 +127,54 @@ func TestTheTotalsOfARebuild(t *testing.T) {
 	diff := cmp.Diff(wantFiles, totals.Files) + cmp.Diff(wantSegments, totals.Segments) + cmp.Diff(wantNeeded, totals.Needed)
 	if diff != "" || len(totals.Partitions) != 2 {
 		t.Errorf("in %q: %s", totals.Partitions, diff)
+	}
+}
+
+// A dry run counts the files that --in-place would replace although they aren't damaged.
+func TestHowAnOldFileIsCounted(t *testing.T) {
+	old := &rebuild.Before{Bytes: 8}
+	type counts struct{ unneeded, replaced, sameBytes, onlyCorrect int }
+	for _, c := range []struct {
+		name string
+		file rebuild.Index
+		want counts
+	}{
+		{"the same bytes", rebuild.Index{Before: old, Identical: true, Bytes: 8}, counts{sameBytes: 1}},
+		{"the same entries, but preallocated", rebuild.Index{Before: old, Identical: true}, counts{onlyCorrect: 1}},
+		{"the same snapshot", rebuild.Index{Before: old, Identical: true, Snapshot: true}, counts{}},
+		{"other correct entries", rebuild.Index{Before: old, Bytes: 8}, counts{unneeded: 1, replaced: 1, onlyCorrect: 1}},
+		{"damaged", rebuild.Index{Before: old, Damaged: true}, counts{}},
+		{"optional", rebuild.Index{}, counts{unneeded: 1}},
+		{"past its log", rebuild.Index{Before: old, PastLog: true}, counts{unneeded: 1}},
+		{"unreadable", rebuild.Index{Before: old, Unreadable: true}, counts{unneeded: 1}},
+	} {
+		files := totalsOf(rebuild.Options{}, rebuild.Plan{Log: "t-0/0.log", Files: []rebuild.Index{c.file}}).Files
+		if got := (counts{files.Unneeded, files.ReplacedUnneeded, files.SameBytes, len(files.OnlyCorrect)}); got != c.want {
+			t.Errorf("%s: got %+v", c.name, got)
+		}
+	}
+}
+
+// The intact segment comes last, so that it must not reset what the first one has shown.
+func TestWhatTheTotalsRememberOfALog(t *testing.T) {
+	zeros := &finding.Finding{Severity: finding.Warning, Detail: finding.Detail{MayHideBatches: true}}
+	type facts struct{ lostEnds, zeroedEnds, cutShort, tooNew bool }
+	for _, c := range []struct {
+		name string
+		plan rebuild.Plan
+		want facts
+	}{
+		{"intact", rebuild.Plan{}, facts{}},
+		{"a crash has cut it", rebuild.Plan{LostEnd: true}, facts{lostEnds: true}},
+		{"a crash has torn it", rebuild.Plan{LostEnd: true, DamagedBytes: new(finding.Finding)}, facts{lostEnds: true}},
+		{"a crash has zeroed it", rebuild.Plan{LostEnd: true, DamagedBytes: zeros}, facts{lostEnds: true, zeroedEnds: true}},
+		{"zeros without a crash", rebuild.Plan{DamagedBytes: zeros}, facts{}},
+		{"damaged", rebuild.Plan{Damage: new(rebuild.Damage)}, facts{cutShort: true}},
+		{"too new", rebuild.Plan{Damage: &rebuild.Damage{TooNew: true}}, facts{cutShort: true, tooNew: true}},
+	} {
+		logs := totalsOf(rebuild.Options{}, c.plan, rebuild.Plan{}).Logs
+		if got := (facts{logs.LostEnds, logs.ZeroedEnds, logs.CutShort, logs.TooNew}); got != c.want {
+			t.Errorf("%s: got %+v", c.name, got)
+		}
 	}
 }

@@ -1,0 +1,432 @@
+package triage_test
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/segments/triage"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+func TestMain(m *testing.M) { fixture.Run(m) }
+
+// check runs a sanity check as the command does. In the rows, the log dir is named 0.
+func check(c *Cluster, rules triage.Rules) (*store.Store, []*finding.Finding, triage.Result) {
+	c.Options.Scope, c.Options.Archives, c.Options.SmallFiles = new(sanity.Options).Scope(), true, true
+	s := c.Open()
+	var found []*finding.Finding
+	result, err := rules.Check(c.Context(), s, sanity.Options{Done: func(sanity.Unit) error { return nil }}, func(f *finding.Finding) error {
+		found = append(found, new(*f))
+		return nil
+	})
+	c.Must(err)
+	return s, found, result
+}
+
+func stepAfterCheck(c *Cluster) advice.Step {
+	s, found, _ := check(c, triage.Rules{})
+	return triage.AfterCheck(s, found, s.Coverage())
+}
+
+// gist returns the command of a step, or else the first three words of its instruction.
+func gist(c *Cluster, step advice.Step) string {
+	words := strings.Fields(step.Instruction)
+	command := strings.TrimPrefix(c.Short(step.Line()), "kafsck ")
+	return cmp.Or(command, strings.Join(words[:min(3, len(words))], " "))
+}
+
+func afterCheck(c *Cluster) string { return gist(c, stepAfterCheck(c)) }
+
+// wording returns all text of a step.
+func wording(step advice.Step) string {
+	text := step.Why + "\n" + step.Instruction + "\n" + step.Line()
+	if step.StopBrokerFirst {
+		text += "\nstop the broker"
+	}
+	for _, other := range slices.Concat(step.More, step.Later) {
+		text += "\n" + wording(other)
+	}
+	return text
+}
+
+// says lists those of some phrases that the step after a check has.
+func says(phrases ...string) func(*Cluster) string {
+	return func(c *Cluster) string { return Phrases(wording(stepAfterCheck(c)), phrases...) }
+}
+
+const rebuildInPlace = "rebuild-index --only-damaged --in-place "
+
+var (
+	// unflushed is a broker that has crashed before it flushed or acknowledged the records from offset 1 on.
+	unflushed = With{Remove("t-0/*.snapshot"), Empty("t-0/*index"), Checkpointed(1)}
+	copied    = With{Copied, Given("t-0")}
+	// readOnly is a file system that is mounted read-only.
+	readOnly = Do(func(c *Cluster) {
+		c.Options.Space = func(string) (logdir.Space, error) {
+			return logdir.Space{ReadOnly: true, Size: 1 << 30, Free: 1 << 29, Block: 4096}, nil
+		}
+	})
+)
+
+// wrongIndex gives a segment an .index that points into the middle of a batch.
+func wrongIndex(partition string, base int64) Change {
+	return Write(fmt.Sprintf("%s/%d.index", partition, base), batchtest.AppendIndex(nil, base, batchtest.IndexEntry{Offset: base + 1, Position: 100}))
+}
+
+func topic(pattern string) Change {
+	return Do(func(c *Cluster) {
+		c.Options.Filter.Topic = pattern
+		c.Options.SelectionFlags.Partitions = advice.Run("--topic", pattern)
+	})
+}
+
+var newest = Do(func(c *Cluster) {
+	c.Options.Filter.Newest = 1
+	c.Options.SelectionFlags.Segments = advice.Run("--newest", "1")
+})
+
+// In a log dir, only status and the repair plan know enough to change a log.
+func TestTheStepForALogDir(t *testing.T) {
+	Rows{
+		{"nothing is wrong", "ab|cd", With{Stopped}, ""},
+		{"a damaged batch", "ab|cd", With{Stopped, Corrupt(0)}, "repair 0"},
+		{"a crash has torn the end", "ab", With{Tear(1), unflushed}, "status 0"},
+		{"a crash has taken acknowledged records", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "status 0"},
+		{"an older batch is damaged too", "abc", With{Corrupt(0), Cut(2), unflushed, HighWatermark(3)}, "repair 0"},
+		{"a closed log is torn", "ab|cd", With{Tear(1), RecoveryPoint(0)}, "repair 0"},
+		{"the end is torn after a shutdown", "ab", With{Stopped, Tear(1)}, "repair 0"},
+		{"the newest snapshot is damaged", "ab|cd", With{Stopped, Append("4.snapshot", "x")}, "status 0"},
+		{"a broker is running", "ab|cd", With{Corrupt(0), Running}, "status 0"},
+		{"another log dir was given", "ab|cd", With{Stopped, Corrupt(0), Broker(1, "ab|cd", Stopped)}, "repair 0 1"},
+		{"a topic was chosen", "ab|cd", With{Stopped, Corrupt(0), Has("u-0", "a"), topic("t")}, "repair --topic t 0"},
+		{"the partition was named", "ab|cd", With{Stopped, Corrupt(0), Given("t-0")}, "repair 0"},
+		{"the release is too old for the batches", "ab", With{Stopped, Release(0, 10)}, "install the Kafka"},
+		{"a segment may be compacted away", "ab..|ef", With{Stopped}, "restore the missing"},
+		{"the operator rules compaction out", "a.c|d", With{Stopped, Policy(evidence.PolicyDelete)}, "explain offset-gap"},
+		{"a partition waits for its deletion", "ab", With{Stopped, Suffix(Deleting, "t-0"), Checkpointed(None)}, "salvage 0/t-0" + Deleting + " --out-dir OUT"},
+		{"a backup is in the way of startup", "ab", With{Stopped, Copy("t-0", "t-0.bak")}, "repair 0"},
+		{"a log can't be read", "ab", With{Stopped, Unreadable("0.log")}, "fix the cause"},
+		{"a path doesn't exist", "ab", With{Stopped, Given("typo")}, ""},
+		{"a directory is empty", "ab", With{Mkdir("new"), Given("new")}, "df -h 0/new"},
+		{"a path has nothing of Kafka's", "ab", With{Write("../docs/notes.txt", "text"), Given("../docs")}, "correct the path:"},
+		{"it is one of two paths", "ab", With{Stopped, Write("../docs/notes.txt", "text"), Given(".", "../docs")}, "correct the path"},
+		{"the log dir is in an archive", "ab", With{Corrupt(0), Stopped, Archived}, "to get advice"},
+	}.Check(t, afterCheck)
+}
+
+// kafsck has searched the given directories for log dirs. A repair gets those that are known to belong together.
+func TestWhichLogDirsAStepNames(t *testing.T) {
+	inCluster := func(node int, id string) Change {
+		return With{Meta(fmt.Sprintf("version=0 broker.id=%d cluster.id=%s", node, id)), Stopped}
+	}
+	below := func(folder, logDir string) Change {
+		return With{Mkdir("../" + folder), Rename("../"+logDir, "../"+folder+"/"+logDir)}
+	}
+	two := func(other Change) Change {
+		return With{inCluster(0, "c"), Corrupt(0), Broker(1, "ab", other), below("b", "1"), below("a", "0"), Given("../a", "../b")}
+	}
+	Rows{
+		{"each path has a broker of one cluster", "ab", With{two(inCluster(1, "c"))}, "repair a/0 b/1"},
+		{"the other is of another cluster", "ab", With{two(inCluster(1, "x"))}, "repair a/0"},
+		{"the other is a backup", "ab", With{two(inCluster(0, "c"))}, "repair a/0"},
+		{"no cluster id ties them together", "ab", With{two(Stopped), On("a/0", Meta("version=0 broker.id=0"))}, "repair a/0"},
+		{"one path has both", "ab", With{inCluster(0, "c"), Corrupt(0), Broker(1, "ab", inCluster(1, "c")), Given("..")}, "repair 0"},
+		{"the other is an archive", "ab", With{Stopped, Corrupt(0), Broker(1, "ab", Stopped, Archived)}, "repair 0"},
+	}.Check(t, afterCheck)
+}
+
+func TestWhyALogDirNeedsAStep(t *testing.T) {
+	Rows{
+		{"a torn end", "ab", With{Tear(1), unflushed}, "cuts off"},
+		{"a damaged snapshot", "ab", With{Stopped, Append("2.snapshot", "x")}, "repairs this"},
+		{"an older snapshot is damaged", "ab|cd", With{Stopped, Append("2.snapshot", "x")}, ""},
+		{"a deleted partition would go too", "ab", With{Tear(1), unflushed, Has("u-0", "a"), Suffix(Deleting, "u-0"), Append("1.snapshot", "x")}, "removes deleted partitions"},
+		{"a lost end", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "newest records"},
+		{"a lost end and an older index", "ab|c", With{Cut(2), Empty("2.*index"), Remove("3.snapshot"), RecoveryPoint(2), wrongIndex("t-0", 0)}, "newest records"},
+		{"all logs are missing", "ab", With{Stopped, Remove("0.log")}, "gitignore"},
+		{"another partition has its log", "ab", With{Stopped, Remove("0.log"), Has("u-0", "a")}, ""},
+		{"only a partition was named", "ab", With{Stopped, Corrupt(0), Given("t-0")}, "whole log dir"},
+	}.Check(t, says("cuts off", "repairs this", "removes deleted partitions", "newest records", "gitignore", "whole log dir"))
+}
+
+// No broker uses a copy, so kafsck repair doesn't handle it.
+func TestTheStepForACopy(t *testing.T) {
+	loose := func(name string) Change {
+		return With{Mkdir("../loose"), Rename("0.log", "../loose/"+name), Given("../loose/" + name)}
+	}
+	undecodable := batchtest.NewBatch(0, 1, batchtest.KV("k", "v"))
+	undecodable.Records[0].OffsetDelta = 5
+	Rows{
+		{"a damaged batch", "ab|cd", With{Corrupt(0), copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"a damaged record", "a|b", With{Write("0.log", undecodable.Encode()), copied}, "salvage 0/t-0 --decode --out-dir OUT"},
+		{"the only batch is damaged", "a", With{Corrupt(0), copied}, "salvage 0/t-0 --heal --out-dir OUT"},
+		{"another log has batches", "a|b", With{Corrupt(0), copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"two partitions are damaged", "a", With{Corrupt(0), Copy("t-0", "u-0"), Copied}, "salvage 0/t-0 0/u-0 --out-dir OUT"},
+		{"the end is torn", "ab", With{Tear(1), copied}, "capture the file"},
+		{"the end is zeros", "ab", With{Zeros("0.log", 5000), copied}, "capture the file"},
+		{"a log was saved as text", "a", With{savedAsUTF16, copied}, "copy the original"},
+		{"a log is missing", "ab|cd", With{Remove("0.log"), copied}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"it was renamed", "ab|cd", With{Suffix(".bak", "0.log"), copied}, "explain records-missing"},
+		{"the only log is empty", "ab", With{Empty("0.log"), copied}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"all logs are missing", "ab|cd", With{Remove("t-0/*.log"), copied}, "put the missing"},
+		{"an empty log is missing", "", With{Remove("0.log"), copied}, "put the missing"},
+		{"the epochs are damaged", "ab", With{Write("t-0/leader-epoch-checkpoint", "x"), copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"the metadata log has a gap", "~~cd", With{Rename("t-0", MetadataDir), Copied, Given(MetadataDir)}, "status LOGDIR"},
+		{"an index has no offset in its name", "ab", With{Write("t-0/x.index", ""), copied}, "mkdir -p OUT && mkdir OUT/t-0 && mv 0/t-0/x.index OUT/t-0"},
+
+		{"a loose log", "ab", With{Corrupt(0), loose("capture.log")}, "salvage loose/capture.log --out-dir OUT"},
+		{"a loose log with another extension", "ab", With{Corrupt(1), loose("capture.bin")}, "salvage --carve loose/capture.bin --out-dir OUT"},
+		{"its only batch is damaged", "a", With{Corrupt(0), loose("capture.log")}, "capture the file"},
+		{"it has only garbage", "a", With{Write("0.log", batchtest.Noise(1, 500)), loose("capture.log")}, "if it is"},
+		{"a copy in an archive", "ab", With{Corrupt(0), Copied, Archived}, "capture the files"},
+	}.Check(t, afterCheck)
+}
+
+// savedAsUTF16 converts the first log as a redirection in PowerShell does.
+var savedAsUTF16 = Do(func(c *Cluster) {
+	text := []byte{0xff, 0xfe}
+	for _, unit := range utf16.Encode([]rune(string(c.Read(c.Path("0.log"))))) {
+		text = append(text, byte(unit), byte(unit>>8))
+	}
+	c.Apply(Write("0.log", text))
+})
+
+func TestWhatTheStepForACopyAdds(t *testing.T) {
+	Rows{
+		{"a damaged batch", "ab", With{Corrupt(0), copied}, "--baseline"},
+		{"a torn end after intact batches", "ab", With{Tear(1), copied}, "--baseline, original is gone"},
+		{"a torn first batch", "ab", With{Tear(0), copied}, "--baseline"},
+		{"a torn end in an archive", "ab", With{Tear(1), Copied, Archived}, "--baseline"},
+		{"zeros", "ab", With{Zeros("0.log", 5000), copied}, "--baseline, without the zeros"},
+		{"zeros in an archive", "ab", With{Zeros("0.log", 5000), Copied, Archived}, "--baseline"},
+		{"no batch is intact", "a", With{Corrupt(0), copied}, "--baseline, add --from"},
+		{"a directory that its broker has set aside", "ab", With{Corrupt(0), Suffix(Stray, "t-0"), Copied}, "--baseline, no longer serves"},
+		{"a checkpoint beside it is damaged too", "ab", With{Corrupt(0), Copied, Write(LogStarts, "x")}, "--baseline, how to fix the error in"},
+		{"all logs are missing", "ab", With{Remove("0.log"), copied}, "originals are gone too"},
+		{"an index is wrong", "ab", With{wrongIndex("t-0", 0), copied}, ""},
+	}.Check(t, says("--baseline", "original is gone", "without the zeros", "add --from", "no longer serves", "how to fix the error in", "originals are gone too", "stop the broker"))
+}
+
+// A command names as few logs as it can, so that the rebuild reads no others.
+func TestTheStepForIndexes(t *testing.T) {
+	wrong := With{Stopped, wrongIndex("t-0", 0)}
+	alsoIn := func(partitions ...string) (changes With) {
+		for _, name := range partitions {
+			changes = append(changes, Has(name, "ab"), wrongIndex(name, 0))
+		}
+		return changes
+	}
+	without := func(n int) (changes With) {
+		for base := range n {
+			changes = append(changes, Remove(fmt.Sprint(base, ".index")))
+		}
+		return changes
+	}
+	interval := With{KRaft(0), TopicConfig("index.interval.bytes", "0"), Write(MetadataDir+"/0.index", ""), Write(MetadataDir+"/0.timeindex", "")}
+	otherInterval := With{Formatted, Broker(1, "a", interval, Voters(1), Remove("t-0"), Checkpointed(None))}
+	Rows{
+		{"one of two segments", "ab|cd", wrong, rebuildInPlace + "0/t-0/0.log"},
+		{"the only segment", "ab", wrong, rebuildInPlace + "0/t-0"},
+		{"a missing index comes along", "ab|cd|e", With{wrong, Remove("2.timeindex")}, rebuildInPlace + "0/t-0/0.log 0/t-0/2.log"},
+		{"four segments", "a|b|c|d|e|f", With{Stopped, without(4)}, rebuildInPlace + "0/t-0/0.log 0/t-0/1.log 0/t-0/2.log 0/t-0/3.log"},
+		{"five segments", "a|b|c|d|e|f", With{Stopped, without(5)}, rebuildInPlace + "0/t-0"},
+		{"a swap is pending", "ab|cd|e", With{wrong, Copy("2.log", "2.log.swap")}, rebuildInPlace + "0/t-0"},
+		{"three partitions", "ab", With{wrong, alsoIn("u-0", "v-0")}, rebuildInPlace + "0/t-0 0/u-0 0/v-0"},
+		{"four partitions", "ab", With{wrong, alsoIn("u-0", "v-0", "w-0")}, rebuildInPlace + "0"},
+		{"four named partitions", "ab", With{wrong, alsoIn("u-0", "v-0", "w-0"), Has("x-0", ""), Given("t-0", "u-0", "v-0", "w-0")}, rebuildInPlace + "0/t-0 0/u-0 0/v-0 0/w-0"},
+		{"four chosen partitions", "ab", With{wrong, alsoIn("t-1", "t-2", "t-3", "u-0"), topic("t")}, rebuildInPlace + "--topic t 0"},
+		{"one chosen partition", "ab", With{wrong, alsoIn("u-0"), topic("t")}, rebuildInPlace + "0/t-0"},
+		{"the newest segments were chosen", "ab", With{wrong, newest}, rebuildInPlace + "--newest 1 0/t-0"},
+		{"the command names that log", "ab|cd", With{Stopped, wrongIndex("t-0", 2), newest}, rebuildInPlace + "0/t-0/2.log"},
+		{"the index was named", "ab|cd", With{wrong, Given("0.index")}, rebuildInPlace + "0/t-0/0.log"},
+		{"its log has lost records", "abc", With{Stopped, Cut(1), Given("0.index")}, "repair 0"},
+		{"the disk is read-only", "ab", With{wrong, readOnly}, "rebuild-index --only-damaged --out-dir OUT 0/t-0"},
+		{"another node has the topic's interval", "ab", With{wrong, otherInterval}, rebuildInPlace + "--interval 0 0/t-0"},
+		{"its own metadata has it", "ab", With{wrong, interval, Voters(0)}, rebuildInPlace + "0/t-0"},
+		{"recovery rebuilds it anyway", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
+		{"it was copied out and renamed", "ab", With{wrong, Copy("0.log", "../x/capture.log"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, rebuildInPlace + "x/capture.log"},
+		{"it was copied without its log", "ab", With{Append("0.index", "x"), Remove("0.log"), Copied, Given("0.index")}, "put the missing"},
+	}.Check(t, afterCheck)
+}
+
+func TestWhatTheStepForIndexesAdds(t *testing.T) {
+	noTxnIndex := Remove("0.txnindex")
+	Rows{
+		{"an index is wrong", "ab", With{Stopped, wrongIndex("t-0", 0)}, "stop the broker"},
+		{"the .index is missing", "ab", With{Stopped, Remove("0.index")}, "stop the broker, create the missing, startup would also"},
+		{"the .timeindex is missing", "ab", With{Stopped, Remove("0.timeindex")}, "stop the broker, create the missing"},
+		{"it is missing on a read-only disk", "ab", With{Stopped, Remove("0.timeindex"), readOnly}, ""},
+		{"it is missing in a copy", "ab", With{Remove("0.index"), copied}, "create the missing"},
+		{"a copy lacks an aborted transaction", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint"), copied}, "DeleteRecords"},
+		{"its epochs show where it starts", "A-", With{noTxnIndex, copied}, ""},
+	}.Check(t, says("stop the broker", "create the missing", "startup would also", "DeleteRecords"))
+}
+
+// The disk may get worse, so this step comes before any other.
+func TestTheStepForABadSector(t *testing.T) {
+	for _, row := range []struct{ name, file, want string }{
+		{"in a log", "0.log", "salvage 0/t-0 --out-dir OUT"},
+		{"in an index", "0.index", rebuildInPlace + "0/t-0/0.log"},
+		{"in a snapshot", "2.snapshot", "fix the cause"},
+		{"in no file", "9.log", ""},
+	} {
+		c := Changed(t, "ab|cd", Stopped)
+		s := storetest.WithFailingFile(t, c.Path(row.file), c.Path("."))
+		_, err := sanity.In(s).Check(t.Context(), sanity.Options{}, func(*finding.Finding) error { return nil })
+		c.Must(err)
+		if got := gist(c, triage.Next(s, nil)); got != row.want {
+			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+func TestLogsThatHaveLostTheirEndsInACrash(t *testing.T) {
+	Rows{
+		{"a torn batch", "ab", With{Tear(1), unflushed}, "[0/t-0]"},
+		{"a torn batch after a shutdown", "ab", With{Tear(1), Stopped}, "[]"},
+		{"it has lost flushed records too", "abc", With{Tear(1), Checkpointed(3)}, "[]"},
+		{"preallocated zeros", "a", With{Zeros("0.log", 1<<20-573)}, "[]"},
+		{"another fault", "ab", With{Corrupt(0)}, "[]"},
+	}.Check(t, func(c *Cluster) string {
+		s, found, _ := check(c, triage.Rules{})
+		return c.Short(fmt.Sprint(triage.LostEnds(s, found)))
+	})
+}
+
+func TestUncheckedPartitions(t *testing.T) {
+	damaged := With{KRaft(0), Write("meta.properties", "version=x")}
+	Rows{
+		{"meta.properties is intact", "a", With{KRaft(0)}, ""},
+		{"it is damaged", "a", damaged, "whether partitions are missing"},
+		{"a listed partition is gone too", "a", With{damaged, Remove("t-0")}, "whether partitions are missing, such as t-0"},
+		{"ZooKeeper needs no id for that", "a", With{Write("meta.properties", "version=x"), Config("broker.id=0 zookeeper.connect=h:1", "0")}, ""},
+		{"only a partition was named", "a", With{damaged, Given("t-0")}, ""},
+	}.Check(t, func(c *Cluster) string {
+		return Phrases(triage.UncheckedPartitions(c.Open()), "whether partitions are missing", "such as t-0")
+	})
+}
+
+// The log has a damaged batch, which is an error.
+func TestWhatTheRulesHide(t *testing.T) {
+	for _, row := range []struct {
+		name  string
+		rules triage.Rules
+		want  string
+	}{
+		{"nothing", triage.Rules{}, "shown"},
+		{"the error", triage.Rules{Ignore: []finding.Code{finding.BatchCRCMismatch}}, "hidden errors"},
+		{"a code that no finding has", triage.Rules{Ignore: []finding.Code{finding.LogGarbage}}, "shown, absent"},
+	} {
+		_, found, result := check(Changed(t, "ab", Stopped, Corrupt(0)), row.rules)
+		got := Those(If(found != nil, "shown"), If(!result.Tally.AfterTable(false).IsZero(), "hidden errors"), If(len(result.Absent) > 0, "absent"))
+		if got != row.want {
+			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+func TestIgnoringAnOrphanAcceptsTheMissingLog(t *testing.T) {
+	for code, fails := range map[finding.Code]bool{finding.FileOrphan: false, finding.LogGarbage: true} {
+		_, _, result := check(Changed(t, "|a", Write("7.index", ""), copied), triage.Rules{FailOn: finding.Error, Ignore: []finding.Code{code}})
+		if got := result.Outcome() != 0; got != fails {
+			t.Errorf("ignoring %s: the run fails: %t", code, got)
+		}
+	}
+}
+
+func at(c *Cluster, code finding.Code, severity finding.Severity, file string) *finding.Finding {
+	f := finding.At(code, c.Path(file))
+	f.Severity = severity
+	return &f
+}
+
+func TestTheStepAfterADump(t *testing.T) {
+	c := Changed(t, "ab", Stopped)
+	damage := []*finding.Finding{at(c, finding.BatchCRCMismatch, finding.Error, "0.log")}
+	hint := advice.Do("read the rest")
+	for name, row := range map[string]struct {
+		end  triage.DumpEnd
+		want string
+	}{
+		"nothing is wrong":        {triage.DumpEnd{IfUndamaged: hint}, "read the rest"},
+		"it has met damage":       {triage.DumpEnd{IfUndamaged: hint, Findings: damage}, "repair 0"},
+		"it has printed an error": {triage.DumpEnd{IfUndamaged: hint, HasFailed: true, PrintedError: true}, ""},
+	} {
+		if got := gist(c, row.end.Next(c.Open())); got != row.want {
+			t.Errorf("%s: got %q, want %q", name, got, row.want)
+		}
+	}
+}
+
+func TestTheStepAfterAReplay(t *testing.T) {
+	c := Changed(t, "ab")
+	damage := at(c, finding.BatchCRCMismatch, finding.Error, "0.log")
+	type findings = []*finding.Finding
+	for name, row := range map[string]struct {
+		found    findings
+		archives []string
+		want     string
+	}{
+		"a note":               {findings{at(c, finding.OffsetGap, finding.Info, "0.log")}, nil, ""},
+		"an unread file":       {findings{at(c, finding.IOError, finding.Error, "0.log")}, nil, ""},
+		"two damaged batches":  {findings{damage, damage}, nil, "status --full 0/t-0"},
+		"damage in an archive": {findings{damage}, []string{c.Path("../a.tar")}, "status --full a.tar"},
+	} {
+		if got := gist(c, triage.AfterDamagedReplay(row.found, row.archives, "")); got != row.want {
+			t.Errorf("%s: got %q, want %q", name, got, row.want)
+		}
+	}
+}
+
+// These findings are made by hand, because the situations that cause them take large logs or remote storage.
+func TestTheStepForSingleFindings(t *testing.T) {
+	const remote = "../store/t-0-BwAAAAAAAAAAAAAAAAAAAA/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA"
+	uploaded := With{Copy("0.log", remote+".log"), Copy("0.index", remote+".index"), Given(filepath.Dir(remote))}
+	movedBatch := finding.Detail{BatchPosition: new(int64(0))}
+	atRisk, known := finding.Detail{RecordsAtRisk: true}, finding.Detail{Baseline: true}
+	for _, row := range []struct {
+		name     string
+		changes  With
+		code     finding.Code
+		severity finding.Severity
+		file     string
+		detail   finding.Detail
+		want     string
+	}{
+		{"timestamps in seconds", nil, finding.TimestampUnit, finding.Info, "0.log", finding.Detail{}, "make the producer"},
+		{"the baseline has them", nil, finding.TimestampUnit, finding.Info, "0.log", known, ""},
+		{"the baseline has a sparse index", nil, finding.IndexSparse, finding.Info, "0.index", known, ""},
+		{"a sparse index is read-only", With{readOnly}, finding.IndexSparse, finding.Info, "0.index", finding.Detail{}, ""},
+		{"an entry may show a moved batch", nil, finding.IndexOffsetMismatch, finding.Error, "0.index", movedBatch, "compare 0/t-0 OTHER-DIR"},
+		{"a .txnindex must be rebuilt anyway", With{Stopped}, finding.TxnIndexMismatch, finding.Error, "0.txnindex", movedBatch, rebuildInPlace + "0/t-0"},
+		{"a warning puts records at risk", nil, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "status 0"},
+		{"no broker loads that copy", With{copied}, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "explain segments-truncated"},
+		{"a copy has an orphan", With{copied}, finding.FileOrphan, finding.Warning, "0.index", finding.Detail{}, "put the missing"},
+		{"a log dir is in a log dir", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.IOError, finding.Error, "inner", finding.Detail{}, "sanity-check 0/inner"},
+		{"a remote index", uploaded, finding.IndexSize, finding.Error, remote + ".index", finding.Detail{}, "rebuild-index --only-damaged --out-dir OUT store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
+		{"a remote log", uploaded, finding.BatchCRCMismatch, finding.Error, remote + ".log", finding.Detail{}, "download the files"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			c := Changed(t, "ab", row.changes)
+			f := at(c, row.code, row.severity, row.file)
+			f.Detail = row.detail
+			if got := gist(c, triage.Next(c.Open(), []*finding.Finding{f})); got != row.want {
+				t.Errorf("got %q, want %q", got, row.want)
+			}
+		})
+	}
+}

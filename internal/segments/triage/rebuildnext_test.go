@@ -1,0 +1,114 @@
+package triage_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/segments/triage"
+	"github.com/kafsck/kafsck/rebuild"
+)
+
+// runRebuild runs rebuild-index as the command does.
+func runRebuild(c *Cluster, o rebuild.Options) *triage.AfterRebuild {
+	if o.OutDir != "" {
+		o.OutDir = c.Path("../" + o.OutDir)
+	}
+	c.Options.Scope, c.Options.Archives, c.Options.IndexMeansLog = o.Scope(), true, true
+	s := c.Open()
+	totals := triage.NewRebuildTotals(&o)
+	for plan, err := range rebuild.In(s, o).All(c.Context()) {
+		if err != nil {
+			totals.Failures++
+			continue
+		}
+		totals.Add(plan)
+	}
+	coverage := s.Coverage()
+	worst := max(totals.Outcome, coverage.Outcome())
+	failed := totals.Failures+totals.Segments.Refused > 0 || worst != outcome.Fine && worst != outcome.Damage
+	return &triage.AfterRebuild{Totals: totals, Run: totals.Run(s, coverage, failed, false), Store: s, Coverage: coverage, Paths: c.Dirs}
+}
+
+func stepAfterRebuild(c *Cluster, o rebuild.Options) advice.Step { return runRebuild(c, o).Next() }
+
+func afterRebuild(o rebuild.Options) func(*Cluster) string {
+	return func(c *Cluster) string { return gist(c, stepAfterRebuild(c, o)) }
+}
+
+func TestTheStepAfterADryRun(t *testing.T) {
+	wrong := With{Stopped, wrongIndex("t-0", 0)}
+	Rows{
+		{"nothing is damaged", "ab|cd", With{Stopped}, ""},
+		{"an index is wrong", "ab|cd", wrong, rebuildInPlace + "0/t-0/0.log"},
+		{"two partitions have one", "ab|cd", With{wrong, Has("u-0", "ab"), wrongIndex("u-0", 0)}, rebuildInPlace + "0"},
+		{"a topic was chosen", "ab|cd", With{wrong, topic("t")}, rebuildInPlace + "0"},
+		{"two of three logs were named", "ab|cd|e", With{wrong, Given("0.log", "2.log")}, rebuildInPlace + "0/t-0/0.log 0/t-0/2.log"},
+		{"the disk is read-only", "ab", With{wrong, readOnly}, "rebuild-index --only-damaged --out-dir OUT 0/t-0"},
+		{"it is in an archive", "ab", With{wrong, Archived}, "run kafsck rebuild-index"},
+		{"recovery rebuilds it", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
+		{"a crash has torn the log", "ab", With{Tear(1), unflushed}, "status 0"},
+		{"a log is damaged", "ab|cd", With{Stopped, Corrupt(0)}, "repair 0"},
+		{"a log has lost records", "abc|d", With{Stopped, Cut(1)}, "repair 0"},
+		{"the release is too old", "ab", With{Stopped, Release(0, 10)}, "install the Kafka"},
+		{"a copy lacks an empty log", "", With{Remove("0.log"), copied}, "put the missing"},
+	}.Check(t, afterRebuild(rebuild.Options{}))
+	Rows{
+		{"a snapshot is missing", "a*|c", With{Stopped, Remove("2.snapshot")}, "rebuild-index --in-place 0"},
+		{"it is missing on a read-only disk", "a*|c", With{Stopped, Remove("2.snapshot"), readOnly}, "rebuild-index --out-dir OUT 0"},
+	}.Check(t, afterRebuild(rebuild.Options{Snapshots: true}))
+}
+
+func TestTheStepAfterWritingIndexes(t *testing.T) {
+	wrong := With{Stopped, wrongIndex("t-0", 0)}
+	second := With{Has("u-0", "ab"), wrongIndex("u-0", 0)}
+	Rows{
+		{"in a log dir", "ab", wrong, "status 0"},
+		{"in two of its partitions", "ab", With{wrong, second, Has("v-0", ""), Given("t-0", "u-0")}, "status 0"},
+		{"in a named log", "ab|cd", With{wrong, Given("0.log")}, "status 0"},
+		{"in a copy", "ab", With{wrongIndex("t-0", 0), Copied}, "sanity-check 0/t-0"},
+		{"in two named logs of copies", "ab|c", With{wrongIndex("t-0", 0), second, Copied, Given("0.log", "u-0/0.log")}, "sanity-check 0/t-0 0/u-0"},
+		{"in a chosen copy", "ab", With{wrongIndex("t-0", 0), second, Copied, topic("t")}, "sanity-check 0/t-0"},
+		{"in two chosen copies", "ab", With{wrongIndex("t-0", 0), second, Copied, topic("t,u")}, "sanity-check --topic t,u 0"},
+	}.Check(t, afterRebuild(rebuild.Options{InPlace: true, OnlyDamaged: true}))
+	Rows{{"after a quick run", "ab", With{Stopped, Remove("0.index")}, "status --quick 0"}}.Check(t, afterRebuild(rebuild.Options{InPlace: true, OnlyDamaged: true, Quick: true}))
+	Rows{
+		{"to another directory", "ab", wrong, rebuildInPlace + "0/t-0"},
+		{"that directory has the file", "ab", With{wrong, Write("../out/t-0/0.index", "x")}, "repeat the command"},
+	}.Check(t, afterRebuild(rebuild.Options{OutDir: "out"}))
+}
+
+func TestWhatTheStepAfterARebuildSays(t *testing.T) {
+	phrases := func(o rebuild.Options) func(*Cluster) string {
+		return func(c *Cluster) string {
+			return Phrases(wording(stepAfterRebuild(c, o)), "create the missing", "replace the originals", "once its disk is writable", "larger --max-index-size", "add --only-damaged")
+		}
+	}
+	wrong := With{Stopped, wrongIndex("t-0", 0)}
+	Rows{
+		{"an index is missing", "ab", With{Stopped, Remove("0.index")}, "create the missing"},
+		{"another one is wrong", "ab", With{wrong, Remove("0.timeindex")}, ""},
+	}.Check(t, phrases(rebuild.Options{}))
+	Rows{
+		{"the new files are elsewhere", "ab", wrong, "replace the originals"},
+		{"the originals are read-only", "ab", With{wrong, readOnly}, "once its disk is writable"},
+	}.Check(t, phrases(rebuild.Options{OutDir: "out"}))
+	tooSmall := With{Stopped, KRaft(0), TopicConfig("index.interval.bytes", "0")}
+	Rows{
+		{"the topic's limit is too small", "abcdef", With{tooSmall, TopicConfig("segment.index.bytes", "24"), Given("t-0")}, "add --only-damaged"},
+		{"the flag's limit is too small", "abcdef", With{tooSmall, Given("t-0"), Do(func(c *Cluster) { c.Options.TopicFlags.MaxIndexSize = new(int64(24)) })}, "larger --max-index-size"},
+	}.Check(t, phrases(rebuild.Options{}))
+}
+
+// The result has how many files are needed, and how many of those don't fail a check.
+func TestWhichNeededFilesAreOnlyAdvisable(t *testing.T) {
+	Rows{
+		{"an index is wrong", "ab", With{Stopped, wrongIndex("t-0", 0)}, "1 0"},
+		{"a missing index is only a warning", "ab", With{Stopped, Remove("0.index")}, "1 1"},
+	}.Check(t, func(c *Cluster) string {
+		files := runRebuild(c, rebuild.Options{}).Totals.Files
+		return fmt.Sprint(files.Needed, files.Advisable)
+	})
+}
