@@ -50,7 +50,11 @@ func (a *audit) addWithCause(path string, r Reading, cause string) {
 }
 
 func (a *audit) target(t *logdir.Target) {
-	switch {
+	switch isExcluded := a.store.isExcluded[t.Path]; {
+	case isExcluded && t.File != nil:
+		a.add(t.Path, NotChosen)
+	case isExcluded:
+		a.add(t.Path, PartitionNotChosen)
 	case t.File != nil:
 		a.file(t)
 	case t.Partition != nil:

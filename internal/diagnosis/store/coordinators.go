@@ -24,7 +24,7 @@ func (s *Store) CoordinatorLogs(cluster string, more ...*logdir.Dir) (targets []
 			targets = append(targets, &logdir.Target{Path: d.Path, LogDir: d})
 		}
 	}
-	for _, t := range slices.Concat(s.targets, s.otherCopies) {
+	for _, t := range slices.Concat(s.AllTargets(), s.otherCopies) {
 		if !HasCoordinatorLog(t) {
 			continue
 		}

@@ -169,7 +169,7 @@ func (s *Store) Coverage() Coverage {
 			failed, _ := errors.AsType[*PathError](err)
 			a.add(failed.Path, Unreadable)
 		}
-		for _, t := range s.targets {
+		for _, t := range s.AllTargets() {
 			a.target(t)
 		}
 		a.strays()

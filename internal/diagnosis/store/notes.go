@@ -28,7 +28,6 @@ func (s *Store) Notes() (notes []string) {
 	if len(s.nonKafkaPaths) > 0 {
 		notes = append(notes, "skipped these paths, because they aren't Kafka's files: "+firstFew(s.nonKafkaPaths))
 	}
-	notes = append(notes, s.fileNotes()...)
 	if s.serverProperties != nil {
 		for _, p := range s.Unparsed() {
 			notes = append(notes, fmt.Sprintf("%s: kafsck can't parse %s=%s, so it treats this setting as unknown", s.options.Config, p.Key, p.Value))
@@ -44,24 +43,12 @@ func (s *Store) Notes() (notes []string) {
 			}
 		}
 	}
-	for _, name := range s.topicFlagsNamingPartitions {
-		notes = append(notes, fmt.Sprintf("--topic %s: no topic here has that name, so it chooses the partition", name))
-	}
 	for _, t := range s.targets {
 		if why := s.targetNote(t); why != "" {
 			notes = append(notes, t.Path+": "+why)
 		}
 	}
-	if all := s.allPartitions(); len(all) > 0 {
-		among := "in the log dirs"
-		if f := s.Filter(); f.Topic != "" && len(f.Partitions)+len(f.PartitionNames) > 0 {
-			among += " (a partition must match both --topic and --partition)"
-		}
-		for _, selector := range s.Filter().Unmatched(all) {
-			notes = append(notes, selector+" matches no partition "+among)
-		}
-	}
-	return notes
+	return append(notes, s.selectionNotes()...)
 }
 
 // packedLiveNotes names the log dirs that were packed while their broker was running.
@@ -143,56 +130,19 @@ func firstFew(names []string) string {
 	return list
 }
 
-// fileNotes says that the filter has no effect if all targets are single files.
-func (s *Store) fileNotes() (notes []string) {
-	if len(s.targets) == 0 || slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.File == nil }) {
-		return nil
-	}
-	const anyway = ", so they have no effect on the files that you named"
-	if s.Filter().ChoosesPartitions() {
-		notes = append(notes, "--topic and --partition choose only within a log dir"+anyway)
-	}
-	if s.Filter().ChoosesSegments() {
-		notes = append(notes, "--newest and --modified-since choose only within a directory"+anyway)
-	}
-	return notes
-}
-
-// allPartitions returns the partitions of the log dirs among the targets, chosen or not, and those found in archives.
-func (s *Store) allPartitions() (all []logdir.PartitionRef) {
-	for _, t := range s.targets {
-		if t.LogDir != nil {
-			all = append(all, t.LogDir.Partitions...)
-		} else if p := t.Partition; p != nil && p.HasName && t.FoundBySearch {
-			all = append(all, logdir.PartitionRef{Path: p.Path, ParsedName: p.ParsedName})
-		}
-	}
-	return all
-}
-
-// targetNote returns why a target has nothing to read, or why the filter doesn't apply.
+// targetNote returns why a target has nothing to read.
 func (s *Store) targetNote(t *logdir.Target) string {
-	const nothingNew = "all segments were skipped, because they are older than --modified-since (other files are read whatever their age)"
-	f, p := s.Filter(), t.Partition
-	switch {
-	case t.FoundBySearch: // the user didn't name it
-	case t.LogDir != nil:
-		mayHaveNewSegment := func(ref logdir.PartitionRef) bool {
-			p, err := ref.Open()
-			return err != nil || len(f.Segments(p.Segments)) > 0
-		}
-		if !f.ModifiedSince.IsZero() && !slices.ContainsFunc(f.Select(t.LogDir.Partitions), mayHaveNewSegment) {
-			return nothingNew
-		}
-	case p == nil, p.Unread() != nil: // reported when it is read
-	case len(p.Files()) == 0 && len(p.Issues) > 0:
-		return "the directory has no regular files, so there is nothing to read"
-	case len(p.Files()) == 0:
-		return "the directory is empty, so there is nothing to read"
-	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
-		return nothingNew
-	case p.HasName && !f.Match(p.ParsedName):
-		return "this partition is read because you named it; --topic and --partition choose only within a log dir"
+	if t.FoundBySearch || t.File != nil {
+		return ""
 	}
-	return ""
+	inputs := s.InputsOf(t)
+	switch p := t.Partition; {
+	case len(inputs) > 0 && !slices.ContainsFunc(inputs, func(in Input) bool { return !s.isTooOld(in) }):
+		return "all segments were skipped, because they are older than --modified-since (other files are read whatever their age)"
+	case p == nil, p.Unread() != nil, len(p.Files()) > 0: // an error is reported when the partition is read
+		return ""
+	case len(p.Issues) > 0:
+		return "the directory has no regular files, so there is nothing to read"
+	}
+	return "the directory is empty, so there is nothing to read"
 }

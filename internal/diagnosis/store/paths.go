@@ -10,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/internal/diagnosis/store/packed"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
-	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding/advice"
 )
 
@@ -36,7 +35,7 @@ func (s *Store) open(paths []string) error {
 	for _, path := range s.splitLists(paths) {
 		s.givenPaths = append(s.givenPaths, logdir.Joinable(path)) // resolves LINK/.., which filepath.Join would drop
 	}
-	if !s.options.Repeats { // Repeats keeps every path as given, even if it repeats another one
+	if s.foldsPatterns() {
 		s.givenPaths = s.undoShellExpansion(s.givenPaths) // DIR/* becomes DIR
 	}
 	if err := s.readProperties(); err != nil {
@@ -57,6 +56,9 @@ func (s *Store) open(paths []string) error {
 	}
 	for _, path := range all {
 		s.add(path, pathOrigin(containsPath(configured, path)))
+	}
+	if !s.options.Scope.InPlace { // such a command can't write beside a compressed log
+		logdir.JoinCompressedLogs(s.targets)
 	}
 	if s.isAboutBrokerDisks() {
 		s.dropRemoteFolders()
@@ -88,20 +90,13 @@ func (s *Store) open(paths []string) error {
 		}
 		// Segments and archives below s.searched, but outside any partition, become targets if the command reads them.
 		s.takeInventory()
-		s.readTopicsAsPartitions() // archives may have added partitions
+		s.readTopicsAsPartitions() // the search may have added partitions
 	}
-	if err := s.checkFilterMatches(); err != nil {
+	if err := s.applySelection(); err != nil {
 		return err
 	}
 	// Replay the KRaft metadata log given with --metadata, which then applies to all log dirs.
 	return cmp.Or(s.ctx.Err(), s.replayMetadataFlag())
-}
-
-// readTopicsAsPartitions makes --topic orders-3 mean partition 3 of orders, unless a topic has that name.
-func (s *Store) readTopicsAsPartitions() {
-	if s.Filter().Topic != "" {
-		s.topicFlagsNamingPartitions = s.Filter().ReadTopicsAsPartitions(s.allPartitions())
-	}
 }
 
 // cacheLogDirsInOrder looks up the log dirs in the order of the targets. A log dir that several paths lead to keeps the
@@ -253,38 +248,6 @@ func (s *Store) OpenFlagPath(path string) ([]*logdir.Target, error) {
 		return nil, err
 	}
 	return targets, nil
-}
-
-// choosesLostPartition reports whether the filter matches a partition that is missing from a log dir, but
-// still listed in its high watermark checkpoint.
-func (s *Store) choosesLostPartition(d *logdir.Dir) bool {
-	return slices.ContainsFunc(d.Checkpoint(logdir.KindHighWatermarks).Value.Sorted(), func(e statefile.CheckpointEntry) bool {
-		return s.Filter().Match(logdir.PartitionDir{Topic: e.Topic, Partition: e.Partition})
-	})
-}
-
-// checkFilterMatches returns an error if the filter matches nothing in any log dir: a
-// typing error must not look like intact partitions.
-func (s *Store) checkFilterMatches() error {
-	if !s.Filter().ChoosesPartitions() || len(s.pathErrors) > 0 {
-		return nil
-	}
-	var paths []string
-	for _, t := range s.targets {
-		if t.LogDir == nil || len(s.Filter().Select(t.LogDir.Partitions)) > 0 || s.choosesLostPartition(t.LogDir) {
-			return nil
-		}
-		paths = append(paths, t.Path)
-	}
-	for _, file := range s.inventory.strays {
-		if file.reading == PartitionNotChosen && !slices.Contains(paths, file.root) {
-			paths = append(paths, file.root)
-		}
-	}
-	if len(paths) == 0 {
-		return nil
-	}
-	return fmt.Errorf("%s: no partition in it matches %s; check the spelling, or remove the flag", strings.Join(paths, ", "), s.Filter().PartitionFlags())
 }
 
 // SettingFlags returns the flags with which another command sees the same settings.

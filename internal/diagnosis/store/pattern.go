@@ -53,6 +53,12 @@ func (g *siblings) isWholeDir(dir string) bool {
 	return err == nil && len(entries) == len(g.names) && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !g.names[e.Name()] })
 }
 
+// foldsPatterns reports whether DIR/* means DIR. Only a command that prints each path as it was given (Repeats) has a use
+// for the difference, and only if nothing selects among the files or their records.
+func (s *Store) foldsPatterns() bool {
+	return !s.options.Repeats || s.options.Scope.Selects || s.Filter().Chooses()
+}
+
 // undoShellExpansion undoes the shell's expansion of patterns, so that DIR/* becomes DIR. If the paths
 // include only some partitions, it drops the log dir's own files, which are read for those
 // partitions anyway.
@@ -84,7 +90,7 @@ func (s *Store) undoShellExpansion(paths []string) (folded []string) {
 				added[dir] = true
 				folded = append(folded, dir)
 			}
-		case !isRedundant, s.options.SmallFiles: // SmallFiles is the option to keep such files as paths
+		case !isRedundant, s.options.SmallFiles, s.options.Repeats: // these options keep such files as paths
 			folded = append(folded, path)
 		}
 	}

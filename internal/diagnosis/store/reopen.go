@@ -16,13 +16,17 @@ func (s *Store) Reopen() (err error) {
 	s.fs.Forget()
 	s.openedDirs = sync.OnceValue(s.findDirs)
 	s.cache.Store(s.newCache())
-	for i := 0; i < len(s.targets) && err == nil; i++ {
-		t := s.targets[i]
+	targets := s.AllTargets()
+	for i := 0; i < len(targets) && err == nil; i++ {
+		t := targets[i]
 		// An empty or missing disk keeps its listing, because it may not be recognised as a log dir again.
 		isEmptyDisk := t.LogDir != nil && len(t.LogDir.Partitions)+len(t.LogDir.Files()) == 0
 		if !isEmptyDisk {
-			s.targets[i], err = s.fs.Open(t.Path)
+			targets[i], err = s.fs.Open(t.Path)
 		}
+	}
+	if err == nil {
+		s.dropExcluded()
 	}
 	return err
 }

@@ -23,7 +23,7 @@ import (
 // Options say how to read, and what the user knows beyond the files.
 type Options struct {
 	logdir.FSOptions
-	// Filter chooses partitions of log dirs, and segments.
+	// Filter chooses partitions and segments.
 	Filter logdir.Filter
 	// SelectionFlags are the flags from which Filter was made.
 	SelectionFlags SelectionFlags
@@ -94,6 +94,8 @@ type Store struct {
 
 	givenPaths    []string
 	targets       []*logdir.Target
+	allTargets    []*logdir.Target // with those that the selection excludes; nil without a selection
+	isExcluded    map[string]bool  // by the path of a target
 	pathErrors    []error
 	foundBySearch bool
 	bundles       []string
@@ -216,7 +218,7 @@ func (s *Store) Version() kafkaversion.Version { return cmp.Or(s.options.Version
 // GivenPaths returns the paths as they were given, except that the shell's expansion of DIR/* is folded back into DIR.
 func (s *Store) GivenPaths() []string { return s.givenPaths }
 
-// Targets returns the files, partitions and log dirs to read, in the order of the paths.
+// Targets returns the files, partitions and log dirs to read, in the order of the paths, without those that the selection excludes.
 func (s *Store) Targets() []*logdir.Target { return s.targets }
 
 // Views yields the Targets, each as of one moment. It is for a reader of all kinds of files; see Walk for one of segments.
@@ -239,7 +241,7 @@ func (s *Store) Archives() []Archive {
 // Bundles returns the top directories of the support bundles at or below the paths. Each is among the PathErrors too.
 func (s *Store) Bundles() []string { return s.bundles }
 
-// Dirs returns the log dirs that are targets or contain one, each once. It ignores the targets that a search found in
+// Dirs returns the log dirs that are among AllTargets or contain one, each once. It ignores the targets that a search found in
 // unexpected places, because their log dirs may be backups of the others.
 func (s *Store) Dirs() []*logdir.Dir {
 	if s.openedDirs != nil {
@@ -251,7 +253,7 @@ func (s *Store) Dirs() []*logdir.Dir {
 // findDirs computes Dirs. It is slow if there are thousands of targets.
 func (s *Store) findDirs() []*logdir.Dir {
 	var dirs []*logdir.Dir
-	for _, t := range s.targets {
+	for _, t := range s.AllTargets() {
 		if d := t.EnclosingLogDir(); d != nil && !t.FoundBySearch && !slices.Contains(dirs, d) {
 			dirs = append(dirs, d)
 		}

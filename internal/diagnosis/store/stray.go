@@ -81,8 +81,8 @@ type straySearch struct {
 	// covered maps the clean path of each partition, log dir and file that the run reads to its target. The target
 	// of a partition in a log dir is that log dir.
 	covered map[string]*logdir.Target
-	// unchosen has the partitions of log dirs that the filter leaves out.
-	unchosen map[string]bool
+	// partitionNames has the names of the partitions in covered.
+	partitionNames map[string]logdir.PartitionDir
 	// realPaths has the files and partitions in covered, with symbolic links resolved. isRead fills it on first use.
 	realPaths map[string]bool
 	// seen has the real paths of the strays found so far, because one PATH may be below another.
@@ -93,7 +93,8 @@ type straySearch struct {
 }
 
 func (s *Store) newStraySearch() *straySearch {
-	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, unchosen: map[string]bool{}, seen: map[string]bool{}, macOSFiles: map[string]int{}}
+	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, seen: map[string]bool{}, macOSFiles: map[string]int{}}
+	search.partitionNames = map[string]logdir.PartitionDir{}
 	search.named = s.Archives()
 	for _, t := range s.targets {
 		search.cover(t)
@@ -107,8 +108,10 @@ func (s *straySearch) cover(t *logdir.Target) {
 	if t.LogDir != nil {
 		for _, ref := range t.LogDir.Partitions {
 			paths = append(paths, ref.Path)
-			s.unchosen[filepath.Clean(ref.Path)] = !s.Filter().Match(ref.ParsedName)
+			s.partitionNames[filepath.Clean(ref.Path)] = ref.ParsedName
 		}
+	} else if p := t.Partition; p != nil && p.HasName {
+		s.partitionNames[filepath.Clean(t.Path)] = p.ParsedName
 	}
 	for _, path := range paths {
 		if path = filepath.Clean(path); s.covered[path] == nil {
@@ -243,15 +246,17 @@ func (s *straySearch) adoptBelow(root string) {
 		_, ok := place.Below(realPath(root), realPath(t.Path))
 		return ok
 	}
-	isUnchosen := func(file stray) bool { return file.root == root && file.reading == PartitionNotChosen }
-	if failedAt >= 0 && (slices.ContainsFunc(s.targets, isBelow) || slices.ContainsFunc(s.inventory.strays, isUnchosen)) {
+	if failedAt >= 0 && slices.ContainsFunc(s.targets, isBelow) {
 		s.pathErrors = slices.Delete(s.pathErrors, failedAt, failedAt+1)
 	}
 }
 
 // search opens the strays in and below a directory, except in the partitions that the user has excluded.
 func (s *straySearch) search(top string) {
-	isSkipped := func(dir string) bool { return s.unchosen[filepath.Clean(dir)] || s.isNewPartition(dir) }
+	isSkipped := func(dir string) bool {
+		name, hasName := s.partitionNames[filepath.Clean(dir)]
+		return hasName && !s.Filter().Match(name) || s.isNewPartition(dir)
+	}
 	s.fs.Walk(top, isSkipped, func(dir string, names []string) {
 		if s.isPartition(dir) {
 			s.inventory.names[filepath.Clean(dir)] = names // the inventory tracks which files the run has read
@@ -381,22 +386,12 @@ func (s *straySearch) adoptArchive(path string) {
 		return
 	}
 	for _, inside := range found {
-		t, err := s.fs.Open(inside)
-		if err == nil && t.Partition != nil && !s.choosesArchived(t.Partition) {
-			s.unchosen[filepath.Clean(inside)] = true
-			s.inventory.strays = append(s.inventory.strays, stray{path: inside, root: s.root, reading: PartitionNotChosen, offsets: offsets.All})
-		} else if !errors.Is(err, logdir.ErrNotKafka) {
+		if _, err := s.fs.Open(inside); !errors.Is(err, logdir.ErrNotKafka) {
 			s.adopt(inside)
 		}
 	}
+	s.readTopicsAsPartitions() // the search skips the partitions that aren't chosen
 	s.search(path)
-}
-
-// choosesArchived reports whether the filter chooses a partition that is in an archive without a log dir.
-func (s *straySearch) choosesArchived(p *logdir.Partition) bool {
-	filter := *s.Filter()
-	filter.ReadTopicsAsPartitions([]logdir.PartitionRef{{ParsedName: p.ParsedName}})
-	return filter.Match(p.ParsedName)
 }
 
 // adoptRepeatedUploads makes targets of the files of finished uploads that a remote folder doesn't list as segments. A
@@ -406,7 +401,7 @@ func (s *straySearch) adoptRepeatedUploads() {
 		return
 	}
 	for _, t := range s.targets {
-		if t.Partition == nil || t.Partition.Remote == nil {
+		if t.Partition == nil || t.Partition.Remote == nil || !s.Filter().Match(t.Partition.ParsedName) {
 			continue
 		}
 		for _, upload := range t.Partition.Remote.Repeats {

@@ -1,6 +1,6 @@
 package store
 
-// This file has the one walk over the targets, which applies --topic, --partition, --newest and --modified-since. A reader
+// This file has the one walk over the targets, which applies the selection (see selection.go) inside directories. A reader
 // takes Walk. One that schedules its own work, or treats the files of a log dir itself, takes the Inputs on which Walk is built.
 
 import (

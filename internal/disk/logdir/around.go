@@ -27,7 +27,7 @@ func (e *Entry) Partition() *Partition {
 		return p
 	}
 	switch {
-	case shared.partition != nil: // the file came from a listing
+	case shared.partition != nil: // the file came from a listing, or JoinCompressedLogs has given it one
 		return shared.partition
 	case shared.fs == nil: // there is no cache
 		return list()

@@ -13,7 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/base/text/typed"
 )
 
-// Filter chooses partitions of a log directory, and segments of a partition, as the flags --topic, --partition,
+// Filter chooses partitions, and segments of a partition, as the flags --topic, --partition,
 // --newest and --modified-since ask. The zero value chooses everything.
 type Filter struct {
 	// Topic is one or more patterns with *, ? and [a-z], separated by commas. Kafka allows none of these special
@@ -48,6 +48,9 @@ func (f *Filter) Validate() error {
 	return nil
 }
 
+// Chooses reports whether the filter can exclude anything.
+func (f *Filter) Chooses() bool { return f.ChoosesPartitions() || f.ChoosesSegments() }
+
 // ChoosesPartitions reports whether the filter can exclude partitions.
 func (f *Filter) ChoosesPartitions() bool { return f.Topic != "" || f.listsPartitions() }
 
@@ -62,6 +65,18 @@ func (f *Filter) PartitionFlags() string {
 	}
 	if f.listsPartitions() {
 		words = append(words, "--partition", strings.Join(append(partitions, f.PartitionNames...), ","))
+	}
+	return strings.Join(words, " ")
+}
+
+// SegmentFlags is PartitionFlags for the flags that choose segments.
+func (f *Filter) SegmentFlags() string {
+	var words []string
+	if f.Newest > 0 {
+		words = append(words, "--newest", text.Int(f.Newest))
+	}
+	if !f.ModifiedSince.IsZero() {
+		words = append(words, "--modified-since", text.Time(f.ModifiedSince.UnixMilli()))
 	}
 	return strings.Join(words, " ")
 }

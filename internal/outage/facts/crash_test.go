@@ -97,5 +97,5 @@ func TestWhichUnchosenPartitionsAreEvidence(t *testing.T) {
 	expect("outside a log dir", 0, others, func(s *scene) { s.LogDir.OutsideLogDir = true })
 	expect("after a shutdown", 0, others, shutDown)
 	expect("the coordinator of an epoch", 1, others, shutDown, raisedEpoch)
-	expect("the coordinator of a transaction", 1, drawn("A"), others, shutDown)
+	expect("the coordinator and the markers of a transaction", 2, drawn("A"), others, shutDown)
 }

@@ -125,11 +125,12 @@ func TestASelectionOnlyReadsOtherTopicsIfItsAdviceDependsOnThem(t *testing.T) {
 		brokers     int
 		clean, want bool
 	}{
-		"a transaction at a clean shutdown": {log: open, brokers: 1, clean: true},
-		"an intact follower":                {log: plain, brokers: 2},
-		"a torn follower":                   {log: tornBatch, brokers: 2, want: true},
-		"a follower with a transaction":     {log: open, brokers: 2, want: true},
-		"an only replica":                   {log: plain, brokers: 1, want: true},
+		"a transaction at a clean shutdown":  {log: open, brokers: 1, clean: true, want: true},
+		"no transaction at a clean shutdown": {log: plain, brokers: 1, clean: true},
+		"an intact follower":                 {log: plain, brokers: 2},
+		"a torn follower":                    {log: tornBatch, brokers: 2, want: true},
+		"a follower with a transaction":      {log: open, brokers: 2, want: true},
+		"an only replica":                    {log: plain, brokers: 1, want: true},
 	} {
 		other := busyLog(1, 1)
 		partitions := append(producerScene{logs: [][]byte{c.log}}.partitions(), other)

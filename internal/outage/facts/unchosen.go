@@ -19,7 +19,8 @@ func (s *Report) addUnchosen(ctx context.Context) {
 	}
 	chosen := slices.Concat(s.Partitions()...)
 	needsCoordinators := slices.ContainsFunc(chosen, (*Replica).dependsOnCoordinator)
-	needsAll := slices.ContainsFunc(chosen, s.dependsOnPowerCut)
+	// Any other partition may have the marker of an open transaction.
+	needsAll := slices.ContainsFunc(chosen, (*Replica).HasOpenTransaction) || slices.ContainsFunc(chosen, s.dependsOnPowerCut)
 	for _, d := range s.Dirs {
 		if d.OutsideLogDir {
 			continue

@@ -1,7 +1,6 @@
 package dump
 
 import (
-	"github.com/kafsck/kafsck/internal/base/text/dirname"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/internal/segments/dump/schemas"
@@ -38,7 +37,7 @@ func internalTopicOf(e *logdir.Entry) topics.Topic {
 	if e.ParsedName.Kind != logdir.KindLog {
 		return topics.ClusterMetadata
 	}
-	return topics.ForDirectory(dirname.Above(e.FS().UnpackedPath(e.Path)))
+	return topics.ForDirectory(e.Subject().DirName)
 }
 
 // decodingOf chooses how to decode a file. log has its records.

@@ -53,6 +53,7 @@ type run struct {
 	lookahead     *salvage.Lookahead        // if the dump needs the outcomes of transactions: for the current view
 	hiddenDeleted []DeletedPartition        // with Committed: the partitions in which some of the wanted offsets are deleted
 	servedInDir   map[string]bool           // the served logs of the directory that is being dumped; nil for a named file
+	namedInUse    namedInUse                // zero unless the dump selects records
 	obsolete      []string                  // deleted or replaced files and directories that were skipped
 	tailStarts    map[string]*tailStart     // where the dump of a log begins with Tail, by path
 	loaded        *logdir.Partition         // the current partition with its .swap files in place; nil for other files
@@ -82,6 +83,9 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 	reach := logdir.OwnSegments
 	if r.Committed { // which records are committed depends on the whole partition
 		reach = logdir.WholePartition
+	}
+	if r.selectsRecords() {
+		r.namedInUse = namedInUseAmong(s.AllTargets())
 	}
 	for now, err := range s.Views(ctx, reach) {
 		if err == nil {
@@ -141,6 +145,9 @@ func (r *run) reportError(err error) {
 // target dumps a file, a partition or a log dir.
 func (r *run) target(now logdir.Viewed) error {
 	switch t := now.Target; {
+	case r.namedInUse.supersedes(t):
+		r.obsolete = append(r.obsolete, t.Path)
+		return nil
 	case t.File != nil:
 		r.withLosses(now.View, func() { r.reportError(r.dumpNamedFile(now.View, t.File)) })
 		return nil

@@ -82,5 +82,5 @@ func (r *run) noteObsolete() {
 	if more := len(r.obsolete) - 1; more > 0 {
 		paths += " and " + text.Number(more) + " more"
 	}
-	r.sink.out.Note("note: left out %s, because a broker doesn't serve deleted or replaced data. To dump such a file, name it as a PATH", paths)
+	r.sink.out.Note("note: left out %s, because a broker doesn't serve deleted or replaced data. To dump such data, name only that as a PATH", paths)
 }

@@ -23,7 +23,7 @@ type Lookahead struct {
 	store *store.Store
 	view  *logdir.View
 
-	served *markerSource // the result of servedLogs; nil before the first question
+	served *markerSource // the logs that a broker serves; nil before the first question
 	path   string        // the file of the last question
 	source *markerSource // the logs that have the markers of that file
 	log    *intact.Log   // that file among those logs
@@ -44,8 +44,7 @@ func NewLookahead(ctx context.Context, s *store.Store, v *logdir.View) *Lookahea
 
 // Covers reports whether l also answers for the files of a view. Without a running broker, all views of a listing are alike.
 func (l *Lookahead) Covers(v *logdir.View) bool {
-	sharesNamedLogs := v.Path == l.view.Path && isCompressedSegment(v) && isCompressedSegment(l.view)
-	return v == l.view || !v.LockHeld && v.Partition == l.view.Partition || sharesNamedLogs
+	return v == l.view || !v.LockHeld && v.Partition == l.view.Partition
 }
 
 // Close ends the reading, and returns the first error that has left a status unknown.
@@ -81,7 +80,7 @@ func (l *Lookahead) Status(file *logdir.Entry, b *recordbatch.Batch) isolation.S
 // .log.deleted file, only its own markers count.
 func (l *Lookahead) chooseSource(file *logdir.Entry) {
 	if l.served == nil {
-		l.served = l.newSource(l.servedLogs())
+		l.served = l.newSource(servedJob(l.view))
 	}
 	source, path := l.served, filepath.Clean(file.Path)
 	if source.byPath[path] == nil {
@@ -91,16 +90,6 @@ func (l *Lookahead) chooseSource(file *logdir.Entry) {
 		l.stopReplay()
 	}
 	l.path, l.source, l.log = file.Path, source, source.byPath[path]
-}
-
-// servedLogs returns a job for the logs that a broker serves. For a compressed log, those that the user has named take their place.
-func (l *Lookahead) servedLogs() *Job {
-	if isCompressedSegment(l.view) {
-		if logs := namedLogsIn(l.view.Path, l.store.Targets()); len(logs) > 1 {
-			return jobOfLogs(l.view.Path, logs)
-		}
-	}
-	return servedJob(l.view)
 }
 
 // jobOfLogs returns a job for some logs, without the other files of their partition.

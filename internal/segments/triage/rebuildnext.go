@@ -78,7 +78,7 @@ func (a *AfterRebuild) Next() advice.Step {
 func (a *AfterRebuild) examineLog() advice.Step {
 	step := Next(a.Store, a.Totals.Logs.Faults)
 	if step.IsZero() { // not all damage that stops a rebuild comes with a finding
-		step = advice.Do("find out how to repair the log", advice.Kafsck("status", "--full").Paths(a.Totals.Logs.FirstDamaged))
+		step = advice.Do("find out how to repair the log", AboutPartitions(a.Store, advice.Kafsck("status", "--full"), a.Totals.Logs.FirstDamaged))
 		if a.Totals.OnlyRemote() {
 			step.Commands = []advice.Command{advice.Kafsck("sanity-check").Paths(a.Totals.Logs.FirstDamaged)}
 		}
@@ -137,9 +137,7 @@ func (a *AfterRebuild) writeStep() advice.Step {
 // For several partitions, or if flags select among them, it returns the paths that the user typed.
 func (a *AfterRebuild) damagedPaths() []string {
 	partitions := a.Totals.Needed.Partitions
-	filter := a.Store.Filter()
-	isFiltered := filter.ChoosesPartitions() || filter.ChoosesSegments()
-	if len(partitions) != 1 || a.Totals.options.Snapshots || isFiltered {
+	if len(partitions) != 1 || a.Totals.options.Snapshots || a.Store.Filter().Chooses() {
 		return a.Paths
 	}
 	p, err := a.Store.FS().Partition(partitions[0])

@@ -3,6 +3,7 @@ package triage
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
@@ -23,6 +24,29 @@ func WithinSelection(s *store.Store, command advice.Command, paths ...string) ad
 		command = command.With(flags.Segments...)
 	}
 	return command.Paths(paths...)
+}
+
+// AboutPartitions appends some partition directories to a command that reports on them, such as status. If the run has several
+// log dirs, the command gets those instead, and selects the partitions, because another disk or replica may change its advice.
+func AboutPartitions(s *store.Store, command advice.Command, partitions ...string) advice.Command {
+	var names, logDirs []string
+	for _, path := range partitions {
+		p, d := partitionAndLogDir(s, path)
+		if p == nil || !p.HasName || p.ParsedName.Marker != logdir.NoMarker || !slices.Contains(s.Dirs(), d) {
+			return command.Paths(partitions...)
+		}
+		names = append(names, p.ParsedName.String())
+		for _, dir := range logDirsWith(s, d) {
+			if !slices.Contains(logDirs, dir) {
+				logDirs = append(logDirs, dir)
+			}
+		}
+	}
+	if len(logDirs) < 2 {
+		return command.Paths(partitions...)
+	}
+	slices.Sort(names)
+	return command.Flag("--partition", strings.Join(slices.Compact(names), ",")).Paths(logDirs...)
 }
 
 // SelectedPaths replaces each partition of which the user has only named some segments by the logs of those.

@@ -130,9 +130,9 @@ func seeRepairPlan(f *fault) advice.Step {
 }
 
 func onlyInChosenPartitions(f *fault) bool {
-	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool {
+	return f.store.Filter().ChoosesPartitions() && !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool {
 		p, _ := partitionAndLogDir(f.store, o.File)
-		return !isChosenInLogDir(f.store, p)
+		return p == nil || !f.store.Filter().Match(p.ParsedName)
 	})
 }
 

@@ -183,7 +183,7 @@ func (c Commands) stoppedPaths() []string {
 	paths := c.Store.GivenPaths()
 	if c.Report.BrokerRunning { // leave out its log dirs, because a repair locks all that it gets
 		paths = nil
-		for _, t := range c.Store.Targets() {
+		for _, t := range c.Store.AllTargets() {
 			if !t.EnclosingLogDir().Locked() {
 				paths = append(paths, t.Path)
 			}
