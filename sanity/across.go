@@ -106,7 +106,7 @@ func (a *crossCheck) topic(r *unitResult) {
 			return
 		}
 	}
-	f := finding.At(finding.TopicIDMismatch, p.listing.Metadata.Path)
+	f := finding.About(finding.TopicIDMismatch, p.listing.Metadata.Subject())
 	f.Message = fmt.Sprintf("the topic id is %s, but %s has %s", p.topicID, first.path, first.id)
 	if p.checker.store.Evidence(p.listing).Broker.Mode == evidence.ZooKeeper {
 		f.Broker = "the broker starts, but refuses each partition whose topic id differs from the id in ZooKeeper; the files don't show which id is right"

@@ -104,7 +104,7 @@ func (e *epochCheck) checkMissing(s *segmentCheck, cur *batchSummary) {
 	if !fits || recoveryAddsIt {
 		return
 	}
-	f := finding.At(finding.EpochMissing, s.partition.listing.LeaderEpochs.Path)
+	f := finding.About(finding.EpochMissing, s.partition.listing.LeaderEpochs.Subject())
 	f.Internal.MissingEpochStart = e.unlisted.StartOffset
 	f.Internal.MissingEpoch = cur.epoch
 	f.Message = "the file lacks leader epoch " + decimal(int64(cur.epoch)) + ", which the batches have from offset " + decimal(e.unlisted.StartOffset) + " on"

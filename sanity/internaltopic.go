@@ -156,9 +156,9 @@ func (p *partitionCheck) readForLoad(v *logdir.View) {
 			switch {
 			case r.Offset < p.load.from:
 			case r.Damaged():
-				ofFile.once(asUndecodable(r.Finding(file, r.Batch), p.load.topic))
+				ofFile.once(asUndecodable(r.Finding(p.listing.Subject(file), r.Batch), p.load.topic))
 			case r.FailsAsUnknown():
-				p.reportUnknownVersion(r.Finding(file, r.Batch))
+				p.reportUnknownVersion(r.Finding(p.listing.Subject(file), r.Batch))
 			}
 			p.load.replay(file, r)
 		},

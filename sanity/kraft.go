@@ -47,7 +47,7 @@ func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
 func (p *partitionCheck) snapshotNames() {
 	for _, e := range slices.Concat(p.listing.KRaftSnapshots, p.listing.Leftovers, p.listing.OtherFiles) {
 		if p.misnamedSnapshot(&e) {
-			f := finding.At(finding.FileName, e.Path)
+			f := finding.About(finding.FileName, e.Subject())
 			f.Severity, f.Message, f.Broker = finding.Error, "the name of a snapshot must begin with OFFSET-EPOCH, in 20 and 10 digits", "the node does not start"
 			p.report.add(f)
 		}
@@ -77,12 +77,12 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	p.countFile(size)
 	combiner := newCombiner(p.report) // merges a series of like faults into one finding
 	bad := func(position int64, format string, args ...any) {
-		x := finding.At(finding.KRaftCheckpointMalformed, e.Path)
+		x := finding.About(finding.KRaftCheckpointMalformed, e.Subject())
 		x.Position = position
 		x.Message = fmt.Sprintf(format, args...)
 		combiner.add(x)
 	}
-	prober := p.checker.takeProber(e.Path) // it decodes a batch's records, and lists their faults
+	prober := p.checker.takeProber(e.Subject()) // it decodes a batch's records, and lists their faults
 	defer p.checker.returnProber(prober)
 	prober.Decoder.Within(p.ctx)
 	if p.singleFile { // otherwise checkMetadataReplay decodes the snapshot that the node loads

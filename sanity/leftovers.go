@@ -26,7 +26,7 @@ func (p *partitionCheck) reportLeftovers() {
 	files := newCombiner(p.report)
 	for i := range p.listing.Leftovers {
 		e := &p.listing.Leftovers[i]
-		f := finding.At(finding.FileLeftover, e.Path)
+		f := finding.About(finding.FileLeftover, e.Subject())
 		f.Message, f.Broker = leftover(e.ParsedName.Suffix)
 		f.Detail.Bytes = new(e.Size)
 		files.addSeparately(f)
@@ -83,7 +83,7 @@ func (p *partitionCheck) orphanIndexes() (indexes []*logdir.Entry) {
 }
 
 func (p *partitionCheck) orphan(e *logdir.Entry) {
-	f := finding.At(finding.FileOrphan, e.Path)
+	f := finding.About(finding.FileOrphan, e.Subject())
 	f.Message = "there is no " + cmp.Or(e.Sibling(logdir.KindLog), ".log") + " beside it"
 	if e.ParsedName.HasOffset {
 		f.Broker += ", from offset " + decimal(e.ParsedName.BaseOffset) + " on"

@@ -40,7 +40,7 @@ func (p *partitionCheck) checkFileNames() {
 		if harmless || p.misnamedSnapshot(e) { // the latter was reported above
 			continue
 		}
-		f := finding.At(finding.FileName, e.Path)
+		f := finding.About(finding.FileName, e.Subject())
 		switch {
 		case e.ParsedName.Kind.IsStandalone():
 			f.Message = "the file doesn't belong in this directory"
@@ -59,7 +59,7 @@ func (p *partitionCheck) checkFileNames() {
 			if e.ParsedName.Canonical {
 				continue
 			}
-			f := finding.At(finding.FileName, e.Path)
+			f := finding.About(finding.FileName, e.Subject())
 			f.Message = fmt.Sprintf("the offset in the name must have 20 digits: %020d", e.ParsedName.BaseOffset)
 			f.Broker = "the broker doesn't read this file: it opens the one with the right name, and creates it if it is missing"
 			if hidesRecords := e == s.Log && e.Size > 0; hidesRecords {

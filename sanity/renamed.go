@@ -23,7 +23,7 @@ func (p *partitionCheck) reportRenamedSegments() {
 		return
 	}
 	first := &logs[0]
-	f := finding.At(finding.SegmentRenamed, first.Path)
+	f := finding.About(finding.SegmentRenamed, first.Subject())
 	f.Offset, f.LastOffset = first.Offsets.First, logs[len(logs)-1].Offsets.Last
 	f.Detail.RecordsAtRisk = true
 	var keys int64

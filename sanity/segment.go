@@ -67,9 +67,11 @@ func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentC
 	return s
 }
 
+func (s *segmentCheck) subject() finding.Subject { return s.partition.listing.Subject(s.file) }
+
 // at returns a new finding in this file.
 func (s *segmentCheck) at(code finding.Code, position, end int64, format string, args ...any) finding.Finding {
-	f := finding.At(code, s.file)
+	f := finding.About(code, s.subject())
 	f.Position, f.EndPosition = position, end
 	f.Message = fmt.Sprintf(format, args...)
 	return f

@@ -74,7 +74,7 @@ func (p *partitionCheck) ghosts(v *logdir.View, prediction *startup.Prediction) 
 	}
 	p.hitGhostLimit = hitLimit
 	for _, e := range ghosts {
-		f := finding.At(finding.TransactionGhost, prediction.TrustedSnapshot.Path)
+		f := finding.About(finding.TransactionGhost, p.listing.Subject(prediction.TrustedSnapshot.Path))
 		f.Offset, f.LastOffset = e.CurrentTxnFirstOffset, prediction.LogEnd-1
 		f.Message = fmt.Sprintf("the transaction of producer %d from offset %d has ended, but it is open in this snapshot, so read_committed consumers will stop there", e.ProducerID, f.Offset)
 		f.Detail.ProducerID = new(e.ProducerID)

@@ -24,7 +24,7 @@ func (p *partitionCheck) reportBlockedUploads() {
 			continue
 		}
 		for ; len(indexes) > 0 && indexes[0].BaseOffset < absent.Offset; indexes = indexes[1:] {
-			f := finding.At(finding.UploadBlocked, indexes[0].Path)
+			f := finding.About(finding.UploadBlocked, p.listing.Subject(indexes[0].Path))
 			f.Message = fmt.Sprintf("to rebuild this index, startup deletes the later producer snapshots, "+
 				"and an upload needs the one at offset %d", absent.Offset)
 			p.report.add(f)

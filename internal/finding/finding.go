@@ -142,9 +142,12 @@ type Claim struct {
 	LastOffset int64  `json:"lastOffset"` // the highest offset that existed according to the file
 }
 
-// At returns a finding with code and file set. Its severity and its consequence are the code's own, and the other
+// At is About for a path that comes from no listing.
+func At(code Code, path string) Finding { return About(code, SubjectAt(path)) }
+
+// About returns a finding with code and file set. Its severity and its consequence are the code's own, and the other
 // fields don't apply yet.
-func At(code Code, file string) Finding {
+func About(code Code, file Subject) Finding {
 	f := Finding{Position: -1, EndPosition: -1, Offset: -1, LastOffset: -1, Slot: -1}
 	f.SetFile(file)
 	f.Recode(code)

@@ -10,11 +10,17 @@ import (
 	"github.com/kafsck/kafsck/internal/finding/effect"
 )
 
-// SetFile makes the finding one about a file on this machine.
-func (f *Finding) SetFile(path string) {
-	f.File = path
-	f.DirName = dirname.Above(path)
+// Subject is the file that a finding is about. A listing supplies it, because that also knows the partition behind a link.
+type Subject struct {
+	Path    string
+	DirName string // such as orders-0
 }
+
+// SubjectAt returns the Subject for a path on this machine that comes from no listing.
+func SubjectAt(path string) Subject { return Subject{path, dirname.Above(path)} }
+
+// SetFile makes the finding one about another file.
+func (f *Finding) SetFile(file Subject) { f.File, f.DirName = file.Path, file.DirName }
 
 // SetStoredFile is SetFile for a path that has nothing to do with the working directory, such as one in a bundle.
 func (f *Finding) SetStoredFile(path string) {

@@ -22,7 +22,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	if e.EndPosition <= w.reportedTo {
 		return nil
 	}
-	f := finding.FromCorruptIn(w.log.File, e)
+	f := finding.FromCorruptIn(w.log.subject(), e)
 	defer w.seen.addHole(Hole{Finding: &f}, header)
 	if f.Code.IsTail() {
 		w.log.RefineTail(&f)

@@ -54,7 +54,7 @@ func (s *Segment) mayFollowFailedAppend(w *Window) bool {
 func (s *Segment) explain(fault Fault, w *Window) finding.Finding {
 	b := w.Batch
 	about := func(code finding.Code, format string, args ...any) finding.Finding {
-		f := finding.At(code, s.File)
+		f := finding.About(code, s.subject())
 		f.Position = b.Position
 		f.EndPosition = b.End
 		f.Offset = b.First

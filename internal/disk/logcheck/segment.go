@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 // Segment is the place of a .log file in its partition: the range of offsets that its batches should have.
@@ -44,6 +45,8 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 	}
 	return s
 }
+
+func (s *Segment) subject() finding.Subject { return s.Partition.Subject(s.File) }
 
 // LacksIndex reports whether the segment is known to have no .index.
 func (s *Segment) LacksIndex() bool { return s.Entry != nil && s.Entry.Segment().Index == nil }

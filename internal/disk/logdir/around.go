@@ -67,7 +67,7 @@ func (p *Partition) followLink() {
 	for _, path := range []string{link, cmp.Or(target, link)} {
 		if d := p.FS().dirAbove(path); d.ofBroker {
 			p.shared.logDir = d
-			p.ParsedName, p.HasName = ParsePartitionDir(dirname.Of(path))
+			p.setName(dirname.Of(path))
 			return
 		}
 	}

@@ -146,8 +146,7 @@ func (p *Partition) WithOnly(logs []Entry) *Partition {
 		l.files = append(l.files, *p.Metadata)
 	}
 	other := newPartition(logs[0].Path, l)
-	other.ParsedName = p.ParsedName
-	other.HasName = p.HasName
+	other.copyName(p)
 	return other
 }
 

@@ -93,8 +93,7 @@ func showsLogDir(path string) bool {
 // named it or one of its files.
 func (p *Partition) Relist() (*Partition, error) {
 	now, err := p.FS().Partition(p.Path)
-	now.ParsedName = p.ParsedName
-	now.HasName = p.HasName
+	now.copyName(p)
 	now.Link = p.Link
 	before := p.shared.orNew()
 	now.shared.logDir = before.logDir

@@ -169,7 +169,7 @@ func (fsys *FS) Adopt(t *Target) *Target {
 	case t.Partition != nil:
 		from := t.Partition
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
-		p.ParsedName, p.HasName = from.ParsedName, from.HasName
+		p.copyName(from)
 		p.Link, p.Issues = from.Link, from.Issues
 		p.shared.isNamed = from.shared.orNew().isNamed
 		adopted.Partition = p

@@ -36,7 +36,8 @@ type Partition struct {
 
 	Issues []Issue // problems that the listing found, such as an unreadable entry or a subdirectory
 
-	shared *sharedState // the caches and the current view that all entries of this listing share
+	dirName string       // the directory's name, as a broker sees it if Path is a link or an archive
+	shared  *sharedState // the caches and the current view that all entries of this listing share
 }
 
 // Files returns all files of the partition, by name.
@@ -126,7 +127,7 @@ func (fsys *FS) Partition(path string) (*Partition, error) {
 func newPartition(path string, l listing) *Partition {
 	p := &Partition{Path: path, Issues: l.issues, shared: l.shareState()}
 	p.shared.partition = p
-	p.ParsedName, p.HasName = ParsePartitionDir(dirname.Of(l.fs.UnpackedPath(path))) // orders-0.tgz is orders-0
+	p.setName(dirname.Of(l.fs.UnpackedPath(path))) // orders-0.tgz is orders-0
 	segments := map[int64]*Segment{}
 	if l.isRemoteFolder(path) {
 		p.addRemoteFiles(l.files)
@@ -147,6 +148,18 @@ func newPartition(path string, l listing) *Partition {
 	slices.SortFunc(p.Segments, func(a, b Segment) int { return cmp.Compare(a.BaseOffset, b.BaseOffset) })
 	p.attachSnapshots()
 	return p
+}
+
+func (p *Partition) setName(dirName string) {
+	p.dirName = dirName
+	if p.ParsedName, p.HasName = ParsePartitionDir(dirName); !p.HasName { // it may be that of a temporary directory
+		p.dirName = dirname.Of(p.Path)
+	}
+}
+
+// copyName gives p the name of another listing of its directory.
+func (p *Partition) copyName(from *Partition) {
+	p.ParsedName, p.HasName, p.dirName = from.ParsedName, from.HasName, from.dirName
 }
 
 // addFile adds a file to the list or field for its kind.

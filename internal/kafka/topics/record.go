@@ -59,8 +59,8 @@ func (d *Decoded) FailsAsUnknown() bool {
 }
 
 // Finding returns the finding for a record that is Damaged or FailsAsUnknown, in batch b of a file.
-func (d *Decoded) Finding(file string, b *recordbatch.Batch) finding.Finding {
-	f := finding.At(finding.RecordMalformed, file)
+func (d *Decoded) Finding(file finding.Subject, b *recordbatch.Batch) finding.Finding {
+	f := finding.About(finding.RecordMalformed, file)
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = d.Offset, d.Offset
 	f.Message = fmt.Sprintf("not a record of %v: %v", d.Topic, d.Err)

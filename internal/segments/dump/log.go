@@ -22,7 +22,8 @@ import (
 type logDump struct {
 	*Options
 	sink     *sink
-	file     string // path, starting with the argument
+	file     string          // path, starting with the argument
+	subject  finding.Subject // the same, for a finding
 	source   io.ReaderAt
 	fileJSON []byte  // the same, as a JSON string
 	origin   string  // the fields of a record's object that say where it is from, such as its topic
@@ -137,7 +138,7 @@ func (s *sharedChunk) release() {
 // newLogDump prepares the dump of a .log or .checkpoint file, which is open as f.
 func (r *run) newLogDump(e *logdir.Entry, f io.ReaderAt, size int64) (d *logDump, err error) {
 	d = &logDump{
-		Options: r.Options, sink: &r.sink, entry: e, source: f, file: e.Path, fileJSON: appendText(nil, e.Path),
+		Options: r.Options, sink: &r.sink, entry: e, source: f, file: e.Path, subject: e.Subject(), fileJSON: appendText(nil, e.Path),
 		keyText: r.decoderOr(r.KeyText), valueText: r.decoderOr(r.ValueText), headerText: StringText,
 	}
 	p := e.Partition()

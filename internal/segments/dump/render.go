@@ -157,7 +157,7 @@ func (w *renderer) contentFaults(b *recordbatch.Batch) []finding.Finding {
 	if !b.Valid() || !b.HasContent() { // a wrong checksum or magic explains any other fault
 		return nil
 	}
-	w.checker.File = w.file
+	w.checker.File = w.subject
 	w.checker.HeadersOnly = !w.OnlyDamaged && !w.ReadsRecords()
 	w.checker.Check(b, &w.checked)
 	return w.checked.AllFaults()
@@ -207,7 +207,7 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 	w.status = isolation.StatusCommitted
 	needsStatus := format != Overview // until the first selected record
 	var check batchcheck.Check
-	if !check.Begin(d.file, b, &w.checked) {
+	if !check.Begin(d.subject, b, &w.checked) {
 		w.addFaultsOf(b)
 		return 0
 	}
@@ -217,7 +217,7 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 		r := w.decoder.Record()
 		check.Record(r)
 		if d.checkedTopic != topics.None {
-			w.checker.Internal.Record(d.file, b, r, &w.checked)
+			w.checker.Internal.Record(d.subject, b, r, &w.checked)
 		}
 		decoded, selected := decoded{}, d.recordInRanges(r)
 		isUnchecked := w.isUnchecked(r)
@@ -272,7 +272,7 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 		}
 		// In one of Kafka's internal topics (ownTopic), a record that doesn't decode in that topic's format is damage.
 		if own := decoded.internal; own != nil && d.ownTopic && own.Damaged() {
-			w.out.addFindings([]finding.Finding{own.Finding(d.file, b)})
+			w.out.addFindings([]finding.Finding{own.Finding(d.subject, b)})
 		}
 		if w.out.isFull() {
 			w.flush()

@@ -45,7 +45,7 @@ func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	if note := crash.UnflushedSnapshot(situation.OfFile(e, e.Partition()), e, size); note != nil {
 		return sink.finding(note)
 	}
-	found := finding.At(parser.Fault(err), e.Path)
+	found := finding.About(parser.Fault(err), e.Subject())
 	found.Position = fault.Position
 	withoutPosition := *fault // the finding names the position already
 	withoutPosition.Position = -1

@@ -135,7 +135,7 @@ func (x *index[E]) reportUnreadable(l *lookup, err error) {
 	if errors.Is(err, indexfile.ErrTooLarge) {
 		code = sizeCodes[x.kind]
 	}
-	f := finding.At(code, x.file.Path)
+	f := finding.About(code, x.file.Subject())
 	f.Message = err.Error() + "; kafsck scans the log instead"
 	l.report(f)
 }
@@ -146,7 +146,7 @@ func (x *index[E]) countEntries(l *lookup, reader *indexfile.Reader[E]) (maybeSt
 	reader.File = x.file.Path
 	x.reader, x.entries = reader, reader.Slots()
 	if x.reader.Remainder() != 0 {
-		f := finding.At(sizeCodes[x.kind], x.file.Path)
+		f := finding.About(sizeCodes[x.kind], x.file.Subject())
 		f.Position, f.EndPosition = x.size-int64(x.reader.Remainder()), x.size
 		f.Message = fmt.Sprintf("the file has %d bytes, which is not a multiple of the entry size (%d bytes)", x.size, x.kind.EntrySize())
 		l.report(f)

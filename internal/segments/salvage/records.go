@@ -227,6 +227,6 @@ func (r *run) visit(c *intact.Entry, consumer *Consumer, decoder *recordbatch.De
 
 // undecodable describes an intact batch with records that can't be decoded.
 func undecodable(c *intact.Entry, err error) *intact.Left {
-	f := finding.FromRecords(c.Log.Path, &c.Batch, err)
+	f := finding.FromRecords(finding.SubjectAt(c.Log.Path), &c.Batch, err)
 	return c.Left(string(f.Code), f.Message)
 }

@@ -14,7 +14,7 @@ import (
 
 // Check is the check of one batch in progress. Call Begin, then Record for each record, and then End.
 type Check struct {
-	file  string
+	file  finding.Subject
 	batch *recordbatch.Batch
 	out   *Result
 
@@ -25,7 +25,7 @@ type Check struct {
 }
 
 // Begin checks the header, and overwrites out with the result so far. It returns false if the records can't be decoded.
-func (c *Check) Begin(file string, b *recordbatch.Batch, out *Result) (decodable bool) {
+func (c *Check) Begin(file finding.Subject, b *recordbatch.Batch, out *Result) (decodable bool) {
 	*c = Check{} // a literal with fields would be built in a temporary and then copied
 	c.file = file
 	c.batch = b
@@ -153,7 +153,7 @@ func (c *Check) decodingFailed(err error) {
 // fault reports a fault of the batch as a whole.
 func (c *Check) fault(code finding.Code, format string, args ...any) *finding.Finding {
 	b := c.batch
-	f := finding.At(code, c.file)
+	f := finding.About(code, c.file)
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = b.Offset, max(b.Offset, b.LastOffset())
 	f.Message = fmt.Sprintf(format, args...)

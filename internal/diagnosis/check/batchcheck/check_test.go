@@ -24,7 +24,7 @@ func resultsOf(t *testing.T, log []byte) (results []batchcheck.Result) {
 		var whole, stepwise batchcheck.Result
 		checker.Check(b, &whole)
 		var check batchcheck.Check
-		if check.Begin("", b, &stepwise) {
+		if check.Begin(finding.Subject{}, b, &stepwise) {
 			for decoder.Reset(b); decoder.Next(); {
 				check.Record(decoder.Record())
 			}
@@ -49,7 +49,7 @@ func checkHeaderAlone(t *testing.T, b *recordbatch.Batch) {
 	checker := batchcheck.Checker{HeadersOnly: true}
 	checker.Check(b, &got)
 	var check batchcheck.Check
-	decodable := check.Begin("", b, &want)
+	decodable := check.Begin(finding.Subject{}, b, &want)
 	offsets := int64(b.LastOffsetDelta) + 1
 	if hasTooManyRecords := decodable && offsets > 0 && int64(b.Count) > offsets; hasTooManyRecords {
 		if !slices.ContainsFunc(got.Faults, func(f finding.Finding) bool { return f.Code == finding.BatchCountMismatch }) {

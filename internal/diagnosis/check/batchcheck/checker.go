@@ -1,13 +1,14 @@
 package batchcheck
 
 import (
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // Checker decodes and checks batches whose checksum is right. Only one goroutine may use it at a time.
 type Checker struct {
-	File string // for the findings
+	File finding.Subject
 	// HeadersOnly means that only control batches are decoded.
 	HeadersOnly bool
 	Decoder     recordbatch.Decoder

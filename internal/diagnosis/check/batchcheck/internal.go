@@ -1,6 +1,7 @@
 package batchcheck
 
 import (
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafka/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -15,7 +16,7 @@ type InternalTopic struct {
 }
 
 // Record checks a record of the batch b in a file, and adds what it finds to out.
-func (t *InternalTopic) Record(file string, b *recordbatch.Batch, r *recordbatch.Record, out *Result) {
+func (t *InternalTopic) Record(file finding.Subject, b *recordbatch.Batch, r *recordbatch.Record, out *Result) {
 	if t.Topic == topics.None || r.Offset < t.From || b.IsControl() {
 		return
 	}

@@ -83,7 +83,7 @@ func UnflushedSnapshot(known situation.Facts, e *logdir.Entry, size int64) *find
 	if !isEmptySnapshot || !mayBeUnflushed {
 		return nil
 	}
-	f := finding.At(finding.SnapshotSize, e.Path)
+	f := finding.About(finding.SnapshotSize, e.Subject())
 	f.Severity = finding.Info
 	f.Message = "the file is empty: the broker hadn't flushed it before its crash"
 	return &f

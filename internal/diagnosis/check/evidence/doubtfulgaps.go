@@ -81,7 +81,7 @@ func (a *stateBuilder) showsCompaction() bool {
 
 // doubt returns the warning about a gap, which belongs to the log after it.
 func (g gap) doubt() finding.Finding {
-	f := finding.At(finding.OffsetGap, g.after.Log.Path)
+	f := finding.About(finding.OffsetGap, g.after.Log.Subject())
 	if g.after.Log.Size > 0 {
 		f.Position, f.EndPosition = 0, 0
 	}

@@ -85,7 +85,7 @@ func MetadataGapAtStart(p *logdir.Partition) *finding.Finding {
 
 // metadataGap returns the finding about the offsets from first up to a log. why is appended to its message.
 func metadataGap(after *logdir.Entry, first int64, why string) *finding.Finding {
-	f := finding.At(finding.MetadataGap, after.Path)
+	f := finding.About(finding.MetadataGap, after.Subject())
 	f.Position, f.EndPosition = 0, 0
 	f.Offset, f.LastOffset = first, after.ParsedName.BaseOffset-1
 	f.Message = fmt.Sprintf("offsets %d to %d are missing%s", f.Offset, f.LastOffset, why)

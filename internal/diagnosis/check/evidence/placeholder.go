@@ -93,7 +93,7 @@ func (a *stateBuilder) reportPlaceholderAtEndOfLog() {
 
 func (a *stateBuilder) hangsAtEndOf(log *logdir.Entry) finding.Finding {
 	end := a.SegmentEnds[log.ParsedName.BaseOffset]
-	f := finding.At(finding.CoordinatorHangs, log.Path)
+	f := finding.About(finding.CoordinatorHangs, log.Subject())
 	f.Position, f.EndPosition = end.Position-recordbatch.HeaderSize, end.Position
 	f.Message = fmt.Sprintf("the segment ends with an empty batch at offset %d, which an earlier repair wrote", end.NextOffset-1)
 	return f
@@ -115,7 +115,7 @@ func (a *stateBuilder) reportUndatedSegments() {
 		case isDated || end.PlaceholderBytes != log.Size:
 			amongUndatedRecords = !isDated
 		case !amongUndatedRecords && !a.cleanerMayHaveEmptied(end):
-			f := finding.At(finding.SegmentUndated, log.Path)
+			f := finding.About(finding.SegmentUndated, log.Subject())
 			f.Message = "the segment has only a batch without a timestamp, which an earlier repair wrote in place of lost records"
 			a.Findings = append(a.Findings, f)
 		}

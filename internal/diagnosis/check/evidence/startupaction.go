@@ -143,7 +143,7 @@ func (a *stateBuilder) reportMisnamed() {
 	if !hasOtherTopicsID || a.logDir.BrokerRunning || !hasMetaProperties || a.partition.ParsedName.Marker != logdir.NoMarker {
 		return
 	}
-	f := finding.At(finding.TopicIDMismatch, a.partition.Metadata.Path)
+	f := finding.About(finding.TopicIDMismatch, a.partition.Metadata.Subject())
 	f.Message = fmt.Sprintf("the topic id %s belongs to the topic %s", a.TopicID, a.Topic.Name)
 	f.Broker = "the broker can't apply the cluster's metadata: this partition and others stay offline"
 	a.Findings = append(a.Findings, f)

@@ -50,7 +50,7 @@ func (a *stateBuilder) reportTruncatedSegments() {
 	if !mayHaveRecords {
 		return
 	}
-	f := finding.At(finding.SegmentsTruncated, logs[0].Path)
+	f := finding.About(finding.SegmentsTruncated, logs[0].Subject())
 	f.Offset = logs[0].ParsedName.BaseOffset
 	f.LastOffset = last
 	f.Message = fmt.Sprintf("the broker has truncated the log, and its records from offset %d on are still in %s",

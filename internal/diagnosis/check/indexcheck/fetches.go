@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/base/kafkaversion"
 	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/base/text"
-	"github.com/kafsck/kafsck/internal/base/text/dirname"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/effect"
 	"github.com/kafsck/kafsck/internal/kafka/broker/logsegment"
@@ -70,7 +69,7 @@ func (s *Loaded) failsInBatch() misfetch {
 	return misfetch{finding.FetchesFail, "start inside a batch and fail: " + s.readers() + " get an error"}
 }
 
-func (s *Loaded) readers() string { return effect.ReadersOf(dirname.Above(s.Offsets.File)).Name }
+func (s *Loaded) readers() string { return effect.ReadersOf(s.Offsets.subject().DirName).Name }
 
 // findsNothing returns the end of a fetch that finds no batch in the segment. LocalLog.read then tries the next one.
 func (s *Loaded) findsNothing(where string) misfetch {

@@ -102,7 +102,7 @@ func (x *Times) LastTime(use Use) *finding.Finding {
 	if !x.lacksLastTime() {
 		return nil
 	}
-	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)
+	f := finding.About(finding.TimeIndexLastEntryMissing, x.subject())
 	f.Severity = x.severityOfEarlyEnd(use)
 	f.Message = "no entry has the log's largest timestamp, " + time.UnixMilli(x.largest).UTC().Format(time.RFC3339)
 	if f.Severity == finding.Info {

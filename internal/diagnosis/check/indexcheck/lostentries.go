@@ -56,7 +56,7 @@ func (p *Pairing) Finding(x *Offsets, times TimeEntries) *finding.Finding {
 	}
 	endsInZeros := x.Layout.Preallocated()
 	if lost := p.longestLost(all); lost != nil && !p.wasCopiedWhileOpen(x) {
-		f := finding.At(finding.IndexEntriesMissing, x.File)
+		f := finding.About(finding.IndexEntriesMissing, x.subject())
 		f.Message = p.describeLoss(x, lost)
 		f.Broker = scanEffect(f.Readers(), lost.to-lost.from)
 		if endsInZeros {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -94,6 +95,8 @@ const MostEntries = 1 << 21
 type slots struct {
 	File string
 	Kind indexfile.Kind
+	// Listing has the file, and gives the findings their partition. It may be nil.
+	Listing *logdir.Partition
 	// Layout describes the file.
 	Layout indexfile.Layout
 
@@ -105,6 +108,8 @@ type slots struct {
 	// withheld means that no finding may have a number from an entry. See End.ForSharing.
 	withheld bool
 }
+
+func (s *slots) subject() finding.Subject { return s.Listing.Subject(s.File) }
 
 // load reads the entries to compare, and sorts them by key if they are out of order in the file. The key says where
 // in the log an entry is compared: it is the position for an .index, the offset for a .timeindex, and the offset of
@@ -264,7 +269,7 @@ func (s *slots) Count() Count {
 
 // at returns a finding about the slots from first to last.
 func (s *slots) at(code finding.Code, first, last int) finding.Finding {
-	f := finding.At(code, s.File)
+	f := finding.About(code, s.subject())
 	width := int64(s.Kind.EntrySize())
 	f.Slot, f.Position, f.EndPosition = int64(first), int64(first)*width, int64(last+1)*width
 	if last > first {
@@ -320,7 +325,7 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 		all = append(all, f)
 	}
 	if s.readErr != nil {
-		f := finding.At(finding.IOError, s.File)
+		f := finding.About(finding.IOError, s.subject())
 		f.Message = s.readErr.Error()
 		all = append(all, f)
 	} else if n := len(s.states); n < s.Layout.Entries {
@@ -346,13 +351,13 @@ func (s *slots) allWrongBetween(from, to int) bool {
 func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 	l, width := &s.Layout, s.Kind.EntrySize()
 	if l.Remainder != 0 {
-		f := finding.At(codes[s.Kind].size, s.File)
+		f := finding.About(codes[s.Kind].size, s.subject())
 		f.Position, f.EndPosition = l.FileBytes-int64(l.Remainder), l.FileBytes
 		f.Message = fmt.Sprintf("the file has %d bytes, which isn't a multiple of %d", l.FileBytes, width)
 		all = append(all, f)
 	}
 	if l.FileBytes > math.MaxInt32 && s.Kind != indexfile.Txn {
-		f := finding.At(codes[s.Kind].size, s.File)
+		f := finding.About(codes[s.Kind].size, s.subject())
 		f.Message = fmt.Sprintf("the file has %d bytes, more than a broker can map", l.FileBytes)
 		all = append(all, f)
 	}

@@ -295,7 +295,7 @@ func (x *Txns) noEntry(b *Batch) {
 		(*shared).Fold(markers, noSlot, noEndPosition, b.FirstOffset)
 		return
 	}
-	f := finding.At(finding.TxnIndexEntryMissing, x.File)
+	f := finding.About(finding.TxnIndexEntryMissing, x.subject())
 	f.Offset, f.LastOffset = first, b.FirstOffset
 	f.Message = fmt.Sprintf("the aborted transaction of producer %d has no entry: it begins at offset %d, its marker is at %d", b.Abort.ProducerID, first, b.FirstOffset)
 	switch {

@@ -304,7 +304,7 @@ func (r *Reader) rate(log *Log, fault *finding.Finding) (isExpected bool) {
 	if log.entry == nil {
 		return false
 	}
-	fault.SetFile(log.Path)
+	fault.SetFile(log.entry.Partition().Subject(log.Path))
 	if why := log.entry.Partition().UnfinishedWrite(fault); why != "" {
 		fault.Broker = why
 		return true

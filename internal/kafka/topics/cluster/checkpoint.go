@@ -38,7 +38,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 		if !c.intact {
 			return
 		}
-		f := finding.At(finding.KRaftCheckpointMalformed, entry.Path)
+		f := finding.About(finding.KRaftCheckpointMalformed, entry.Subject())
 		f.Position, f.Message = position, fmt.Sprintf(format, args...)
 		reportDamage(f)
 	}

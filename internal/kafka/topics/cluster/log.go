@@ -205,7 +205,7 @@ func (p *logReplay) isCheckpointed(start epochStart) bool {
 }
 
 func (p *logReplay) at(code finding.Code, b *recordbatch.Batch) finding.Finding {
-	f := finding.At(code, p.log.Path)
+	f := finding.About(code, p.log.Subject())
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = b.BaseOffset(), b.LastOffset()
 	return f

@@ -72,10 +72,10 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 	}
 	r.decoder.Within(ctx) // share the run's limits on memory and decompression
 	var errs []error
-	var file string
+	var file finding.Subject
 	isSegment := false
 	begin := func(log *logdir.Entry) {
-		file = log.Path
+		file = log.Subject()
 		isSegment = log.ParsedName.Kind == logdir.KindLog
 		if r.File != nil {
 			r.File(*log)
@@ -143,8 +143,9 @@ func (r *Reader) logsToScan(all []logdir.Entry) (logs []logdir.Entry, isBeforeLo
 
 // Take passes on the records of the intact batches in a chunk that the caller has read from a file. It doesn't check
 // their offsets.
-func (r *Reader) Take(ctx context.Context, file string, chunk *recordbatch.Chunk) {
+func (r *Reader) Take(ctx context.Context, path string, chunk *recordbatch.Chunk) {
 	r.decoder.Within(ctx)
+	file := finding.SubjectAt(path)
 	for i := range chunk.Items {
 		if item := &chunk.Items[i]; item.Err == nil {
 			r.records(file, &item.Batch)
@@ -154,7 +155,7 @@ func (r *Reader) Take(ctx context.Context, file string, chunk *recordbatch.Chunk
 
 // misplaced reads the records of a batch with wrong offsets, as Kafka does. They get the offsets at which the batch
 // belongs, if those are known, so that they don't seem to be before or after the wanted part of the log.
-func (r *Reader) misplaced(file string, step *logcheck.Step) {
+func (r *Reader) misplaced(file finding.Subject, step *logcheck.Step) {
 	b := *step.Batch
 	switch {
 	case b.IsLegacy():
@@ -166,7 +167,7 @@ func (r *Reader) misplaced(file string, step *logcheck.Step) {
 	r.records(file, &b)
 }
 
-func (r *Reader) records(file string, b *recordbatch.Batch) {
+func (r *Reader) records(file finding.Subject, b *recordbatch.Batch) {
 	for record, err := range r.decoder.Records(b) {
 		if err != nil {
 			r.Findings.Report(finding.FromRecords(file, b, err))
@@ -188,7 +189,7 @@ func (r *Reader) records(file string, b *recordbatch.Batch) {
 	}
 }
 
-func (r *Reader) data(file string, b *recordbatch.Batch, record *recordbatch.Record) {
+func (r *Reader) data(file finding.Subject, b *recordbatch.Batch, record *recordbatch.Record) {
 	if r.Undecoded != nil && r.Undecoded(r.Topic, b, record) {
 		return
 	}

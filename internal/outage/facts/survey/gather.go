@@ -140,9 +140,9 @@ func (r *Replica) addPredicted(predicted *finding.Finding) {
 	if logs := r.Listing.Logs(); f.File == r.Path && len(logs) > 0 {
 		switch newest := logs[len(logs)-1].Path; f.Code {
 		case finding.OffsetNotIncreasing:
-			f.SetFile(newest)
+			f.SetFile(r.Listing.Subject(newest))
 		case finding.IndexOffsetMismatch:
-			f.SetFile(logdir.SiblingPath(newest, logdir.KindOffsetIndex))
+			f.SetFile(r.Listing.Subject(logdir.SiblingPath(newest, logdir.KindOffsetIndex)))
 		}
 	}
 	if !r.FoundIn(f.File, func(o *finding.Finding) bool { return o.Code == f.Code && NeedsAction(o) }) {
