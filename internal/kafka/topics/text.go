@@ -11,11 +11,11 @@ import (
 // whether it prints a key at all. For records that the tool can't decode, this is
 // its error text.
 func (d *Decoded) AppendKey(dst []byte) ([]byte, bool) {
-	var unknown *UnknownTypeError
+	unknown, isUnknown := errors.AsType[*UnknownTypeError](d.Err)
 	switch {
 	case d.Topic.unkeyed() || errors.Is(d.Err, ErrNoKey):
 		return dst, false
-	case errors.As(d.Err, &unknown):
+	case isUnknown:
 		dst = append(dst, "Unknown record type "...)
 		dst = strconv.AppendInt(dst, int64(unknown.TypeID), 10)
 		dst = append(dst, " at offset "...)

@@ -233,16 +233,41 @@ func BenchmarkExportOfSmallTransactions(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	for _, uncommitted := range []bool{false, true} {
-		b.Run(fmt.Sprint("uncommitted=", uncommitted), func(b *testing.B) {
-			o := DefaultOptions()
-			o.Format, o.Uncommitted = Envelope, uncommitted
+	benchmarkSettings(b, dir, "json data", "kcat", `%o:%k:%s\n`, `%s\n`, "kcat grep=absent")
+}
+
+// BenchmarkSearchOfOffsets searches the decoded text of committed offsets, in batches of ten.
+func BenchmarkSearchOfOffsets(b *testing.B) {
+	const value = "\x00\x03\x00\x00\x00\x00\x00\x12\xd6\x87\x00\x00\x00\x05\x00\x00\x00\x00\x01\x74\x87\x6e\x80\x00"
+	var commits []batchtest.Record
+	for partition := range 10 {
+		key := fmt.Sprintf("\x00\x01\x00\x0fbilling-service\x00\x06orders\x00\x00\x00%c", partition)
+		commits = append(commits, batchtest.KV(key, value))
+	}
+	segment := batchtest.NewSegment(0)
+	for offset := int64(0); len(segment.Data) < 32<<20; offset += int64(len(commits)) {
+		segment.Add(batchtest.NewBatch(offset, 1000, commits...))
+	}
+	dir, err := (&batchtest.Partition{Topic: "__consumer_offsets", Segments: []*batchtest.Segment{segment}}).Write(b.TempDir())
+	if err != nil {
+		b.Fatal(err)
+	}
+	benchmarkSettings(b, dir, "search-decoded grep=absent", "search-decoded key=absent", "grep=absent")
+}
+
+// benchmarkSettings measures dumps of a path with each of the settings for optionsOf.
+func benchmarkSettings(b *testing.B, path string, all ...string) {
+	for _, settings := range all {
+		b.Run(settings, func(b *testing.B) {
+			o := optionsOf(b, settings)
 			b.ReportAllocs()
+			before := cpuTime()
 			for b.Loop() {
-				if _, err := Run(b.Context(), storetest.Open(b, dir), &recorder{Writer: io.Discard}, &o); err != nil {
+				if _, err := Run(b.Context(), storetest.Open(b, path), &recorder{Writer: io.Discard}, o); err != nil {
 					b.Fatal(err)
 				}
 			}
+			b.ReportMetric(float64(cpuTime()-before)/float64(b.N), "cpu-ns/op")
 		})
 	}
 }

@@ -36,22 +36,29 @@ func (d decoded) hasContents() bool {
 	return d.internal != nil || s.Key.JSON != nil || s.Value.JSON != nil || s.Failed()
 }
 
-// keyText returns the decoded key, or nil.
-func (d decoded) keyText() []byte {
-	if d.internal != nil {
-		text, _ := d.internal.AppendKey(nil)
-		return text
+// searchedKey returns the decoded key, or nil. Unlike decodedKey, it has what Kafka's tool prints for an error. It is valid
+// until the next use of w.part.
+func (w *renderer) searchedKey(d decoded) []byte {
+	if d.internal == nil {
+		return cmp.Or(d.schema, &noSchema).Key.JSON
 	}
-	return cmp.Or(d.schema, &noSchema).Key.JSON
+	var hasText bool
+	if w.part, hasText = d.internal.AppendKey(w.part[:0]); !hasText {
+		return nil
+	}
+	return w.part
 }
 
-// valueText returns the decoded value, or nil.
-func (d decoded) valueText() []byte {
-	if d.internal != nil {
-		text, _ := d.internal.AppendPayload(nil)
-		return text
+// searchedValue is the same for the value.
+func (w *renderer) searchedValue(d decoded) []byte {
+	if d.internal == nil {
+		return cmp.Or(d.schema, &noSchema).Value.JSON
 	}
-	return cmp.Or(d.schema, &noSchema).Value.JSON
+	var hasText bool
+	if w.part, hasText = d.internal.AppendPayload(w.part[:0]); !hasText {
+		return nil
+	}
+	return w.part
 }
 
 // decodeKey begins to decode a record, unless it is a control record. A record of an internal topic is decoded

@@ -17,7 +17,7 @@ import (
 
 // optionsOf returns the options for space-separated settings, such as "json data limit=2". A
 // word with a percent sign is a format string.
-func optionsOf(t *testing.T, settings string) *Options {
+func optionsOf(t testing.TB, settings string) *Options {
 	o := DefaultOptions()
 	o.redactedText = redactedText(secret.Key{})
 	formats := map[string]Format{"json": JSON, "kcat": Envelope, "hex": Hex, "table": Overview}
@@ -78,7 +78,7 @@ func patternOf(expression string) *pattern.Pattern {
 	return p
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

@@ -48,7 +48,7 @@ func (w *renderer) search(b *recordbatch.Batch, r *recordbatch.Record) (d decode
 		return d, false
 	}
 	d = w.decodeKey(b, r)
-	if w.Key != nil && (!r.HasKey || !w.match(w.Key, r.Key, d.keyText(), &w.KeyText)) {
+	if w.Key != nil && (!r.HasKey || !w.match(w.Key, r.Key, w.searchedKey(d), &w.KeyText)) {
 		w.mismatch = keySide
 		return d, false
 	}
@@ -67,7 +67,7 @@ func (w *renderer) matchesValue(b *recordbatch.Batch, r *recordbatch.Record, d d
 		return false
 	}
 	w.searchedValues = true
-	if w.match(w.Value, r.Value, d.valueText(), &w.ValueText) {
+	if w.match(w.Value, r.Value, w.searchedValue(d), &w.ValueText) {
 		return true
 	}
 	w.mismatch = valueSide
@@ -80,7 +80,7 @@ func (w *renderer) matchesAnywhere(b *recordbatch.Batch, r *recordbatch.Record, 
 		return false
 	}
 	w.searchedValues = true
-	if r.HasKey && w.match(w.Grep, r.Key, d.keyText(), &w.KeyText) || r.HasValue && w.match(w.Grep, r.Value, d.valueText(), &w.ValueText) {
+	if r.HasKey && w.match(w.Grep, r.Key, w.searchedKey(d), &w.KeyText) || r.HasValue && w.match(w.Grep, r.Value, w.searchedValue(d), &w.ValueText) {
 		return true
 	}
 	for h := range r.Headers() {

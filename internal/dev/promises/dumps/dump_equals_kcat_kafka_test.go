@@ -77,6 +77,8 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	const whole = `%o %k %s\n`
 	uncommitted := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-X", "isolation.level=read_uncommitted")
 	lastFive := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-o", "-5")
+	transactional := kcat(t, broker.Address, "-t", "transactions", "-f", whole)
+	transactionalValues := kcat(t, broker.Address, "-t", "transactions", "-f", `%s\n`)
 	envelopes := map[string][]byte{}
 	for _, topic := range []string{"mixed", "trimmed", "appended", "transactions"} {
 		envelopes[topic] = kcat(t, broker.Address, "-t", topic, "-J")
@@ -103,7 +105,9 @@ func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
 	for c, want := range consumed {
 		same(want, "--committed", "-f", c[1], filepath.Join(root, c[0]+"-0"))
 	}
-	same(uncommitted, "-f", whole, filepath.Join(root, "mixed-0"))
+	same(transactional, "-f", whole, filepath.Join(root, "transactions-0"))
+	same(transactionalValues, "-f", `%s\n`, filepath.Join(root, "transactions-0")) // takes a short cut
+	same(uncommitted, "--committed=false", "-f", whole, filepath.Join(root, "mixed-0"))
 	same(lastFive, "--tail", "5", "-f", whole, filepath.Join(root, "mixed-0"))
 	sameEnvelopes := func(want []byte, topic string, flags ...string) {
 		t.Helper()
@@ -160,6 +164,9 @@ func expectSameEnvelopes(t *testing.T, ofKafsck, ofKcat []byte) {
 			}
 		}
 		delete(e, "headersEncoding")
+		if e["aborted"] == true { // kcat has no such mark. Without --committed=false, the record would be one too many
+			delete(e, "aborted")
+		}
 		if !reflect.DeepEqual(e, want[i]) {
 			t.Errorf("dump -J prints\n%#v\nand kcat\n%#v", e, want[i])
 		}
