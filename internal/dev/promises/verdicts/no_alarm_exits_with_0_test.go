@@ -282,10 +282,9 @@ func TestALostSegmentOfACopyIsADoubtUntilItIsAccepted(t *testing.T) {
 		if exit != 1 || !strings.Contains(said, "--cleanup-policy compact") || !strings.Contains(said, "--format json > known.ndjson") {
 			t.Errorf("seed %d: exit %d: %s", seed, exit, said)
 		}
-		// An earlier release has stored the gap as a note.
 		_, found := cmdtest.ExitAndOutput(t, "sanity-check -f json", partition)
 		baseline := filepath.Join(t.TempDir(), "known.ndjson")
-		filetest.Must(t, os.WriteFile(baseline, []byte(strings.ReplaceAll(found, `"severity":"warning"`, `"severity":"info"`)), 0o644))
+		filetest.Must(t, os.WriteFile(baseline, []byte(found), 0o644))
 		for _, flags := range [][]string{{"--cleanup-policy", "compact"}, {"--baseline", baseline}} {
 			if exit, said := cmdtest.ExitAndOutput(t, "sanity-check", append(flags, partition)...); exit != 0 {
 				t.Errorf("seed %d: exit %d with %s: %s", seed, exit, flags[0], said)

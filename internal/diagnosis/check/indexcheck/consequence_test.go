@@ -37,7 +37,7 @@ func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
 	})
 }
 
-// Stored baselines identify a series of wrong entries by the first one.
+// SARIF fingerprints identify a series of wrong entries by the first one.
 func TestOffsetOfFirstEntry(t *testing.T) {
 	for _, c := range []struct {
 		name    string
