@@ -3,7 +3,7 @@
 //
 // Begin with client.go, where Open starts the harness.
 //
-// All of it has the build tag kafka and is only used by tests:
+// All of it needs the build tag kafka or recipes, and is only used by tests:
 //
 //	k := oracle.Open(t)
 //	seg := k.Records(path, oracle.RecordsOpts{})

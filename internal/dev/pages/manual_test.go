@@ -35,6 +35,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{"docs/schemas.md", "Records with a schema", "sh", "internal/dev/recipes with a topic that has schemas"},
 	{"docs/schemas.md", "Find the records that don't decode", "sh", "internal/dev/recipes with a topic that has schemas"},
 	{"docs/recipes.md", "Get the latest value of each key", "sh", "internal/dev/recipes with DuckDB"},
+	{"docs/recipes.md", "Replay an export into a topic", "sh", "internal/dev/recipes with a real broker"},
 	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module"},
 	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
 	{"docs/fleet.md", "Run it on a schedule", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
