@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,7 +58,8 @@ type Rows []struct {
 // Check compares each row with what ask says about its cluster.
 func (rows Rows) Check(t *testing.T, ask func(*Cluster) string) {
 	for _, row := range rows {
-		t.Run(row.Name, func(t *testing.T) {
+		// The name becomes a part of the paths, and a comma would split those in log.dirs.
+		t.Run(strings.ReplaceAll(row.Name, ",", ""), func(t *testing.T) {
 			if got := ask(Changed(t, row.Picture, row.Changes)); got != row.Want {
 				t.Errorf("got %q, want %q", got, row.Want)
 			}

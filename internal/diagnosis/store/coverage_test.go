@@ -1,0 +1,93 @@
+package store_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/base/outcome"
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+)
+
+// leftOut lets a run open the files of t-0 with some extensions, and describes its coverage.
+func leftOut(c *Cluster, s *store.Store, extensions ...string) string {
+	for _, ext := range extensions {
+		for _, path := range glob(c, "t-0/*"+ext) {
+			if f, _, err := s.FS().OpenFile(path); err == nil {
+				c.Must(f.Close())
+			}
+		}
+	}
+	var all []string
+	for _, tally := range s.Coverage().LeftOut() {
+		all = append(all, fmt.Sprint(tally.Count, " ", tally.Reading))
+	}
+	if s.Coverage().Outcome() != outcome.Fine {
+		all = append(all, "fails")
+	}
+	return strings.Join(all, ", ")
+}
+
+func scope(sc store.Scope) Change { return option(func(o *store.Options) { o.Scope = sc }) }
+
+func filter(f logdir.Filter) Change { return option(func(o *store.Options) { o.Filter = f }) }
+
+var (
+	checksAll     = scope(store.Scope{Logs: true, Indexes: store.IndexesChecked})
+	checksIndexes = scope(store.Scope{Indexes: store.IndexesChecked})
+)
+
+func TestCoverageAfterEveryFileWasOpened(t *testing.T) {
+	Rows{
+		{"an intact log dir", "ab|cd|e", With{checksAll}, ""},
+		{"an unreadable log", "ab|cd|e", With{checksAll, Unreadable("2.log")}, "2 log-unreadable, fails"},
+		{"a path that doesn't exist", "a", With{checksAll, Given(".", "../absent")}, "fails"},
+		{"indexes without their log", "ab|cd|e", With{checksAll, Remove("2.log")}, "2 log-absent, fails"},
+		{"retention may have deleted the first log", "ab|cd|e", With{checksAll, Remove("0.log")}, "2 index-alone"},
+		{"the user names its index", "ab|cd|e", With{checksAll, Remove("0.log"), Given("0.index")}, "1 log-absent, fails"},
+		{"the broker is deleting the segment", "ab|cd|e", With{checksAll, Suffix(".deleted", "2.log")}, ""},
+		{"a partition without any segment", "a", With{checksAll, Remove("0.*")}, "1 no-log, fails"},
+		{"a running broker may be creating it", "a", With{checksAll, Remove("0.*"), Running}, ""},
+		{"a named log", "ab", With{checksAll, Given("0.log")}, "1 not-named"},
+		{"named with its indexes", "ab", With{checksAll, Given("0.log", "0.index", "0.timeindex")}, ""},
+		{"named for a command about logs", "ab", With{readsLogs, Given("0.log")}, ""},
+		{"a named index", "ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index")}, "1 headers-only"},
+		{"a partition that isn't chosen", "a", With{checksAll, Has("u-0", "a"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
+		{"a segment that isn't chosen", "ab|c", With{checksAll, filter(logdir.Filter{Newest: 1})}, "3 not-chosen"},
+	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open(), ".log", "index") })
+}
+
+func TestCoverageIfNoFileWasOpened(t *testing.T) {
+	Rows{
+		{"a command that reads logs", "ab|c", With{readsLogs}, "2 not-read, fails"},
+		{"one that also checks indexes", "ab|c", With{checksAll}, "6 not-read, fails"},
+		{"one that reads no segments", "ab|c", nil, ""},
+		{"a running broker may have deleted them", "ab|c", With{checksAll, Running}, ""},
+		{"the partition is being deleted", "ab|c", With{checksAll, Suffix(Deleting, "t-0")}, ""},
+		{"so are its indexes without a log", "ab|c", With{checksAll, Remove("2.log"), Suffix(Deleting, "t-0")}, ""},
+	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open()) })
+}
+
+func TestWhichLogsLackAnIndex(t *testing.T) {
+	Rows{
+		{"no .index", "ab|c", With{checksIndexes, Remove("2.index")}, "1 index-absent"},
+		{"an empty log needs none", "ab|", With{checksIndexes, Remove("2.index")}, ""},
+		{"a rolled segment without a .timeindex", "ab|c", With{checksIndexes, Remove("0.timeindex")}, "1 index-absent"},
+		{"the active one after a crash", "ab|c", With{checksIndexes, Remove("2.timeindex")}, ""},
+		{"the active one after a clean shutdown", "ab|c", With{checksIndexes, Remove("2.timeindex"), Stopped}, "1 index-absent"},
+		{"leader epochs are newer than time indexes", "ab|c", With{checksIndexes, Remove("t-0/*.timeindex")}, "1 index-absent"},
+		{"another time index shows that too", "ab|c", With{checksIndexes, Remove("0.timeindex", "t-0/leader-epoch-checkpoint")}, "1 index-absent"},
+		{"a broker from before time indexes", "ab|c", With{checksIndexes, Remove("t-0/*.timeindex", "t-0/leader-epoch-checkpoint")}, ""},
+	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open(), "index") })
+}
+
+func TestAnAcceptedFileCountsButDoesntFail(t *testing.T) {
+	c := Changed(t, "a", readsLogs)
+	s := c.Open()
+	s.Accept(c.Path("0.log"))
+	if got := leftOut(c, s); got != "1 not-read" {
+		t.Errorf("got %q", got)
+	}
+}

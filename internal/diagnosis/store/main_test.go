@@ -1,0 +1,55 @@
+package store_test
+
+import (
+	"testing"
+
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+)
+
+func TestMain(m *testing.M) { fixture.Run(m) }
+
+// rows are situations of broker 0. It uses ZooKeeper and has crashed, unless the changes say otherwise, and the picture
+// shows its replica of t-0.
+type rows Rows
+
+// check compares each row with what ask says about the first partition by name, other than the metadata log.
+func (all rows) check(t *testing.T, ask func(*store.Store, *logdir.Partition) string) {
+	Rows(all).Check(t, func(c *Cluster) string {
+		s := c.Open()
+		for p, err := range s.Partitions() {
+			c.Must(err)
+			if !p.ParsedName.IsMetadata() {
+				return c.Short(ask(s, p))
+			}
+		}
+		return "no partition"
+	})
+}
+
+// option changes the options of the run.
+func option(change func(*store.Options)) Change {
+	return Do(func(c *Cluster) { change(&c.Options) })
+}
+
+// properties is --config for a file with exactly this content.
+func properties(content string) Change {
+	return With{Config("", "0"), Write("../server.properties", content)}
+}
+
+// metadataFlag is --metadata.
+func metadataFlag(name string) Change {
+	return Do(func(c *Cluster) { c.Options.Metadata = c.Path(name) })
+}
+
+// Options that several tests need.
+var (
+	wholeBrokers  = option(func(o *store.Options) { o.ConfigDirs = true })
+	readsLogs     = option(func(o *store.Options) { o.Scope.Logs = true })
+	readsArchives = option(func(o *store.Options) { o.Archives = true })
+)
+
+// zooKeeper is the beginning of a server.properties for broker 0.
+const zooKeeper = "broker.id=0 zookeeper.connect=h:1 "

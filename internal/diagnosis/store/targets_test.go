@@ -1,0 +1,193 @@
+package store_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+)
+
+// targets lists what a run reads, and then the paths that it can't open.
+func targets(c *Cluster) string {
+	s := c.Open()
+	var all []string
+	for _, t := range s.Targets() {
+		switch {
+		case t.LogDir != nil:
+			all = append(all, "log dir "+t.Path)
+		case t.Partition != nil:
+			all = append(all, "partition "+t.Path)
+		default:
+			all = append(all, "file "+t.Path)
+		}
+	}
+	for _, err := range s.PathErrors() {
+		all = append(all, "error "+err.(*store.PathError).Path) //nolint:errorlint // PathErrors promises the type
+	}
+	return c.Short(strings.Join(all, ", "))
+}
+
+// expanded gives the paths to which a shell expands a pattern.
+func expanded(pattern string) Change {
+	return Do(func(c *Cluster) { c.Dirs = glob(c, pattern) })
+}
+
+func glob(c *Cluster, pattern string) []string {
+	paths, err := filepath.Glob(c.Path(pattern))
+	c.Must(err)
+	return paths
+}
+
+func TestTheDisksOfABroker(t *testing.T) {
+	second := Disk("d", Meta("version=0 broker.id=0"), Has("u-0", "a"), Withheld)
+	both := With{second, Config(zooKeeper, "0", "d")}
+	Rows{
+		{"no path", "a", With{both, Given()}, "log dir 0, log dir d"},
+		{"one disk", "a", With{both}, "log dir 0"},
+		{"one disk, for a command about whole brokers", "a", With{both, wholeBrokers}, "log dir 0, log dir d"},
+		{"a partition doesn't stand for its broker", "a", With{both, wholeBrokers, Given("t-0")}, "partition 0/t-0"},
+		{"a disk replaces its partition", "a", With{both, wholeBrokers, Given("t-0", "../d")}, "log dir d, log dir 0"},
+		{"a disk that log.dirs lacks", "a", With{second, Config(zooKeeper, "d"), wholeBrokers}, "log dir 0, log dir d"},
+		{"a copy of the configured disk", "a", With{Copy(".", "../d"), Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
+		{"the file is another node's", "a", With{Disk("d", Withheld), Config("broker.id=1", "d"), wholeBrokers}, "log dir 0"},
+		{"a configured disk is missing", "a", With{Config(zooKeeper, "0", "d"), wholeBrokers}, "log dir 0, log dir d"},
+		{"the disks are mounted elsewhere", "a", With{Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
+		{"log.dirs names a partition", "a", With{Config(zooKeeper, "0/t-0"), Given()}, "log dir 0/t-0"},
+		{"log.dirs names the parent of a log dir", "a", With{Config(zooKeeper, "."), Given()}, "log dir ."},
+	}.Check(t, targets)
+}
+
+func TestWhichEmptyDirectoriesAreDisks(t *testing.T) {
+	Rows{
+		{"beside a log dir", "a", With{wholeBrokers, Disk("d")}, "log dir 0, log dir d"},
+		{"for a command about files", "a", With{Disk("d")}, "log dir 0, error d"},
+		{"alone", "a", With{wholeBrokers, Disk("d"), Withheld}, "error d"},
+		{"with lost+found", "a", With{wholeBrokers, Disk("d", Mkdir("lost+found"))}, "log dir 0, log dir d"},
+		{"with more directories", "a", With{wholeBrokers, Disk("d", Mkdir("bin"), Mkdir("lib"))}, "log dir 0, error d"},
+		{"with a file", "a", With{wholeBrokers, Disk("d", Write("README", "x"))}, "log dir 0, error d"},
+		{"it doesn't exist", "a", With{wholeBrokers, Given(".", "../d")}, "log dir 0, error d"},
+	}.Check(t, targets)
+}
+
+func TestFoldersOfSegments(t *testing.T) {
+	aboveLogDir := With{Copy("0.log", "../0.log"), Given("..")}
+	besideLogDir := With{Copy("0.log", "../saved/0.log"), Given("..")}
+	noLooseFolders := option(func(o *store.Options) { o.NoLooseFolders = true })
+	Rows{
+		{"above a log dir", "a", With{aboveLogDir, wholeBrokers}, "log dir 0"},
+		{"beside a log dir", "a", With{besideLogDir}, "log dir 0, partition saved"},
+		{"for a command that wants no loose ones", "a", With{besideLogDir, noLooseFolders}, "log dir 0"},
+		{"the user names it", "a", With{besideLogDir, noLooseFolders, Given(".", "../saved")}, "log dir 0, partition saved"},
+		{"there is no log dir", "a", With{besideLogDir, noLooseFolders, Remove(".")}, "partition saved"},
+		{"it has leader epochs", "a", With{besideLogDir, noLooseFolders, Write("../saved/leader-epoch-checkpoint", "0\n0\n")}, "log dir 0, partition saved"},
+		{"it has a topic id", "a", With{besideLogDir, noLooseFolders, Copy("t-0/partition.metadata", "../saved/partition.metadata")}, "log dir 0, partition saved"},
+		{"inside a given log dir", "a", With{Copy("0.log", "saved/0.log"), Given(".", "saved"), wholeBrokers}, "log dir 0"},
+	}.Check(t, targets)
+}
+
+func TestPathsThatArentKafkas(t *testing.T) {
+	skipForeign := With{readsLogs, option(func(o *store.Options) { o.SkipForeign = true })}
+	beside := func(name, content string) Change { return With{skipForeign, Copied, Write(name, content)} }
+	Rows{
+		{"a text", "a", With{beside("README", "hello\n"), Given("t-0", "README")}, "partition 0/t-0"},
+		{"an empty file", "a", With{beside("keep", ""), Given("t-0", "keep")}, "partition 0/t-0"},
+		{"a picture", "a", With{beside("a.PNG", "\x00\x01\x02"), Given("t-0", "a.PNG")}, "partition 0/t-0"},
+		{"other bytes may be a damaged log", "a", With{beside("a.bin", "\x00\x01\x02"), Given("t-0", "a.bin")}, "partition 0/t-0, file 0/a.bin"},
+		{"a text with one of Kafka's names", "a", With{skipForeign, Given("0.log", "meta.properties")}, "file 0/t-0/0.log, file 0/meta.properties"},
+		{"nothing but a text", "a", With{beside("README", "hello\n"), Given("README")}, "file 0/README"},
+		{"a folder beside a copied partition", "a", With{beside("expected/a.txt", "x"), Given("t-0", "expected")}, "partition 0/t-0"},
+		{"a folder somewhere else", "a", With{beside("../expected/a.txt", "x"), Given("t-0", "../expected")}, "partition 0/t-0, error expected"},
+		{"an empty folder", "a", With{skipForeign, Copied, Mkdir("empty"), Given("t-0", "empty")}, "partition 0/t-0, error 0/empty"},
+		{"a folder beside a log dir may be a disk", "a", With{skipForeign, Disk("d", Write("a.txt", "x"))}, "log dir 0, error d"},
+	}.Check(t, targets)
+}
+
+func TestWhatPathsStandFor(t *testing.T) {
+	indexMeansLog := option(func(o *store.Options) { o.IndexMeansLog = true })
+	repeats := option(func(o *store.Options) { o.Repeats = true })
+	list := Do(func(c *Cluster) { c.Dirs = []string{strings.Join(c.Dirs, ", ")} })
+	Rows{
+		{"a list as in log.dirs", "a", With{Broker(1, "a"), list}, "log dir 0, log dir 1"},
+		{"one of its parts is missing", "a", With{Given(".", "../d"), list}, "log dir 0, error d"},
+		{"all are missing", "a", With{Given("../d", "../e"), list}, "error d, e"},
+		{"a name with a comma", "a", With{Copy(".", "../0,1"), Given("../0,1")}, "log dir 0,1"},
+		{"a path twice", "a", With{Given("0.log", "0.log")}, "file 0/t-0/0.log"},
+		{"for a command that repeats", "a", With{Given("0.log", "0.log"), repeats}, "file 0/t-0/0.log, file 0/t-0/0.log"},
+		{"an index", "a", With{Given("0.index")}, "file 0/t-0/0.index"},
+		{"for a command about logs", "a", With{Given("0.index"), indexMeansLog}, "file 0/t-0/0.log"},
+		{"the index is missing", "a", With{Given("0.index"), indexMeansLog, Remove("0.index")}, "file 0/t-0/0.log"},
+		{"the log is missing", "a", With{Given("0.index"), indexMeansLog, Remove("0.log")}, "file 0/t-0/0.index"},
+		{"both are missing", "a", With{Given("7.index"), indexMeansLog}, "error 0/t-0/7.index"},
+		{"all that is in a log dir", "a", With{expanded("*")}, "log dir 0"},
+		{"all that is in a partition", "a", With{expanded("t-0/*")}, "partition 0/t-0"},
+		{"a partition and a file of its log dir", "a", With{Given("t-0", "meta.properties")}, "partition 0/t-0"},
+		{"some files of a partition", "a", With{Given("0.log", "t-0/partition.metadata")}, "file 0/t-0/0.log, file 0/t-0/partition.metadata"},
+		{"all files of a folder of logs", "a", With{Copy("0.log", "saved/0.log"), expanded("saved/*")}, "file 0/saved/0.log"},
+	}.Check(t, targets)
+}
+
+func TestOptionsThatEndARun(t *testing.T) {
+	Rows{
+		{"a relative log dir", "a", With{properties("log.dirs=data"), Given()}, "is relative"},
+		{"a path stands in for it", "a", With{properties("log.dirs=data"), wholeBrokers}, ""},
+		{"a variable in log.dirs", "a", With{properties("log.dirs=${env:DIRS}"), Given()}, "depends on a variable"},
+		{"a path stands in for that", "a", With{properties("log.dirs=${env:DIRS}"), wholeBrokers}, ""},
+		{"the settings of a client", "a", With{properties("bootstrap.servers=h:1")}, "not the server.properties"},
+		{"only process.roles", "a", With{properties("process.roles=broker")}, ""},
+		{"--metadata names a log dir", "a", With{KRaft(0), metadataFlag(".")}, ""},
+		{"it names another partition", "a", With{KRaft(0), metadataFlag("t-0")}, "no KRaft metadata log"},
+		{"it names nothing", "a", With{metadataFlag("absent")}, "no KRaft metadata log"},
+		{"it names an empty directory", "a", With{Mkdir("../empty"), metadataFlag("../empty")}, "no KRaft metadata log"},
+	}.Check(t, func(c *Cluster) string {
+		if _, err := store.Open(c.Context(), c.Dirs, c.Options); err != nil {
+			return Phrases(err.Error(), "is relative", "depends on a variable", "not the server.properties", "no KRaft metadata log")
+		}
+		return ""
+	})
+}
+
+func TestNotes(t *testing.T) {
+	loose := Copy("0.log", "./0.log")
+	archive := Write("backup.tar", "")
+	otherNode, doubtful := Config("broker.id=1", "0"), Config(zooKeeper, "other")
+	ignoresRetention := option(func(o *store.Options) { o.IgnoresRetention = true })
+	Rows{
+		{"a plain log dir", "a", nil, ""},
+		{"an empty partition", "a", With{Remove("t-0/*"), Given("t-0")}, "directory is empty"},
+		{"a segment outside the partitions", "a", With{loose}, "outside any partition"},
+		{"a command that reads it", "a", With{loose, readsLogs}, ""},
+		{"an archive", "a", With{archive, readsArchives}, "has archives"},
+		{"a command that can't read archives", "a", With{archive}, ""},
+		{"a setting that can't be parsed", "a", With{Config("log.preallocate=yes", "0")}, "can't parse log.preallocate=yes"},
+		{"one that can", "a", With{Config("log.preallocate=FALSE", "0")}, ""},
+		{"a doubtful server.properties", "a", With{doubtful}, "can't confirm"},
+		{"a command that ignores retention", "a", With{doubtful, ignoresRetention}, ""},
+		{"and another node's file", "a", With{otherNode, ignoresRetention}, "are not used"},
+		{"an archive of a stopped broker", "a", With{Stopped, Archived}, ""},
+		{"one of a running broker", "a", With{Packed("0.log")}, "was packed while"},
+		{"one with an empty partition", "a", With{Has("u-0", "a"), Remove("u-0/*"), Archived}, "has no files in u-0"},
+	}.Check(t, func(c *Cluster) string {
+		return Phrases(strings.Join(c.Open().Notes(), "\n"), "directory is empty", "outside any partition", "has archives",
+			"can't parse log.preallocate=yes", "can't confirm", "are not used", "was packed while", "has no files in u-0")
+	})
+}
+
+func TestWhereTheCoordinatorsOfAClusterAre(t *testing.T) {
+	const state = "__transaction_state-0"
+	coordinator := func(changes ...Change) Change { return With{Formatted, Broker(1, "a", Has(state, "a"), With(changes))} }
+	Rows{
+		{"in its log dirs", "a", With{coordinator(Formatted)}, "0, 1"},
+		{"not in another cluster's", "a", With{coordinator(Meta("version=1 node.id=1 cluster.id=other"))}, "0"},
+		{"in a copy", "a", With{coordinator(Copied), Given(".", "../1/"+state)}, "0, 1/" + state},
+		{"not in a copy of another topic", "a", With{coordinator(Copied), Given(".", "../1/t-0")}, "0"},
+		{"in a log dir without meta.properties", "a", With{coordinator(Remove("meta.properties"))}, "0, 1"},
+	}.Check(t, func(c *Cluster) string {
+		var paths []string
+		for _, t := range c.Open().CoordinatorLogs("c") {
+			paths = append(paths, t.Path)
+		}
+		return c.Short(strings.Join(paths, ", "))
+	})
+}
