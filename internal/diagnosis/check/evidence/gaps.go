@@ -69,7 +69,7 @@ func (a *stateBuilder) weighByPolicy(g gap, c Compaction) (first int64, evidence
 	}
 	// The formats v0 and v1 have no placeholder, and an empty segment can't enclose the gap without lowering the log end.
 	isBeforeEmptyEnd := g.after.Log.Size == 0 && g.after == a.partition.Newest()
-	if evidence != nil && isBeforeEmptyEnd && a.SegmentEnds[g.before.BaseOffset].Legacy {
+	if isBeforeEmptyEnd && a.SegmentEnds[g.before.BaseOffset].Legacy {
 		caveat = "a repair that has accepted their loss leaves the same gap in this message format"
 	}
 	return first, evidence, caveat

@@ -207,8 +207,9 @@ func (f *startupCheck) checkClusterID() {
 	own := f.Listing.ClusterID()
 	for _, o := range f.setup.Dirs {
 		other := o.ClusterID()
-		// If a given log dir of the other cluster has this node id too, that cluster isn't missing this node.
-		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.NodeID()) || !f.setup.isMoreCommon(other, own) {
+		// If a given log dir of the other cluster has this node id too, that cluster isn't missing this node. That includes
+		// the node's own cluster.
+		if own == "" || other == "" || f.setup.hasNode(other, f.NodeID()) || !f.setup.isMoreCommon(other, own) {
 			continue
 		}
 		// A shared topic id proves that the nodes belong to one cluster. If the metadata of one merely lists the

@@ -24,7 +24,7 @@ func TruncatedLogs(p *logdir.Partition, topic *cluster.Topic) (logs []*logdir.En
 			logs = append(logs, e)
 		}
 	}
-	if logs == nil || p.ParsedName.Marker != logdir.NoMarker || HasInSyncCopy(p, topic) {
+	if p.ParsedName.Marker != logdir.NoMarker || HasInSyncCopy(p, topic) {
 		return nil
 	}
 	return logs
@@ -43,7 +43,7 @@ func HasInSyncCopy(p *logdir.Partition, topic *cluster.Topic) bool {
 // reportTruncatedSegments adds one finding for all TruncatedLogs.
 func (a *stateBuilder) reportTruncatedSegments() {
 	logs := TruncatedLogs(a.partition, a.Topic)
-	if logs == nil || !a.servedAfterStartup() {
+	if !a.servedAfterStartup() {
 		return
 	}
 	last, mayHaveRecords := lastOffsetIn(logs)

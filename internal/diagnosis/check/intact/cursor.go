@@ -26,7 +26,7 @@ func (c *Cursor) Peek() *Entry {
 	if !c.peeked && c.Err == nil {
 		c.head, c.Err, c.peeked = c.pull()
 	}
-	if !c.peeked || c.Err != nil {
+	if c.Err != nil {
 		return nil
 	}
 	return c.head

@@ -194,7 +194,7 @@ func (r *Reader) unflippedEpoch(e *Entry) int32 {
 	next := r.successor()
 	hasPrevious := r.lastReturned.Size > 0
 	surrounded := hasPrevious && next != nil && around == next.Batch.PartitionLeaderEpoch
-	if surrounded && !e.Batch.IsLegacy() && bits.OnesCount32(uint32(epoch^around)) == 1 {
+	if surrounded && bits.OnesCount32(uint32(epoch^around)) == 1 {
 		return around
 	}
 	return epoch

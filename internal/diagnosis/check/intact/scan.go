@@ -367,7 +367,7 @@ func (r *Reader) queueLeft(l *Left) {
 
 // fail keeps the first I/O error, without stopping the scan.
 func (r *Reader) fail(err error) {
-	if r.failure == nil && err != nil && !errors.Is(err, io.EOF) {
+	if r.failure == nil && !errors.Is(err, io.EOF) {
 		r.failure = err
 	}
 }

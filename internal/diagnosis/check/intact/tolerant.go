@@ -41,7 +41,7 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 		step := min(len(p)-n, sector-int((position+int64(n))%sector))
 		part := p[n : n+step]
 		m, err := t.r.ReadAt(part, position+int64(n))
-		if err != nil && m < step {
+		if m < step {
 			if errors.Is(err, io.EOF) {
 				return n + m, io.EOF
 			}

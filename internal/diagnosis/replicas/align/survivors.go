@@ -110,7 +110,7 @@ func (s *sampler) add(e *intact.Entry, batchCell cell) {
 			continue
 		}
 		w := latest.Write[cell]{Offset: r.Offset}
-		if batchCell != notSampled && r.HasValue && s.inCell[batchCell] < keysPerCell {
+		if r.HasValue && s.inCell[batchCell] < keysPerCell {
 			w.Note = batchCell
 			s.inCell[batchCell]++
 		}
