@@ -20,12 +20,14 @@ func leftOut(c *Cluster, s *store.Store, extensions ...string) string {
 			}
 		}
 	}
+	all := counts(s.Coverage().LeftOut())
+	return Those(If(all != "", all), If(s.Coverage().Outcome() != outcome.Fine, "fails"))
+}
+
+func counts(tallies []store.Tally) string {
 	var all []string
-	for _, tally := range s.Coverage().LeftOut() {
+	for _, tally := range tallies {
 		all = append(all, fmt.Sprint(tally.Count, " ", tally.Reading))
-	}
-	if s.Coverage().Outcome() != outcome.Fine {
-		all = append(all, "fails")
 	}
 	return strings.Join(all, ", ")
 }
@@ -89,5 +91,26 @@ func TestAnAcceptedFileCountsButDoesntFail(t *testing.T) {
 	s.Accept(c.Path("0.log"))
 	if got := leftOut(c, s); got != "1 not-read" {
 		t.Errorf("got %q", got)
+	}
+}
+
+// The partition has two indexes whose log retention may have deleted, and two whose log is missing.
+func TestTalliesThatFindingsHaveReported(t *testing.T) {
+	c := Changed(t, "ab|cd|ef|g", scope(store.Scope{Logs: true, Selects: true}), Remove("0.log", "4.log"))
+	all := c.Open().Coverage()
+	for name, row := range map[string]struct {
+		tallies []store.Tally
+		want    string
+	}{
+		"all":                      {all.LeftOut(), "2 log-absent, 2 index-alone"},
+		"merged for people":        {all.ForPeople(), "4 log-absent"},
+		"one index is reported":    {all.WithoutReported(store.LogAbsent, 1).LeftOut(), "2 log-absent, 2 index-alone"},
+		"both are":                 {all.WithoutReported(store.LogAbsent, 2).ForPeople(), "2 index-alone"},
+		"three of either kind are": {all.WithoutReportedOrphans(3).ForPeople(), "4 log-absent"},
+		"all four are":             {all.WithoutReportedOrphans(4).LeftOut(), ""},
+	} {
+		if got := counts(row.tallies); got != row.want {
+			t.Errorf("%s: got %q, want %q", name, got, row.want)
+		}
 	}
 }

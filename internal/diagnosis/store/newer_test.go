@@ -48,3 +48,21 @@ func TestInWhichLogDirsAFaultMayBeANewFormat(t *testing.T) {
 		return strconv.FormatBool(c.Open().MarkUnsupported(&f))
 	})
 }
+
+func TestWhichFaultsBecomeUnsupported(t *testing.T) {
+	c := Changed(t, "a", newerKafka)
+	for _, row := range []struct {
+		code     finding.Code
+		severity finding.Severity
+		want     finding.Code
+	}{
+		{finding.BatchBadMagic, finding.Error, finding.Unsupported},
+		{finding.BatchBadMagic, finding.Info, finding.BatchBadMagic},
+		{finding.IndexMissing, finding.Warning, finding.IndexMissing},
+	} {
+		f := finding.Finding{Code: row.code, Severity: row.severity, File: c.Path("0.log")}
+		if marked := c.Open().MarkUnsupported(&f); f.Code != row.want || marked != (row.want == finding.Unsupported) {
+			t.Errorf("%+v: got %s, %t", row, f.Code, marked)
+		}
+	}
+}

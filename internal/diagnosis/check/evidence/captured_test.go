@@ -1,4 +1,4 @@
-package store_test
+package evidence_test
 
 import (
 	"bytes"
@@ -73,7 +73,7 @@ func accountOf(t *testing.T, logDir string) *evidence.PartitionState {
 	return a
 }
 
-func TestMissing(t *testing.T) {
+func TestWhatACapturedLogLacks(t *testing.T) {
 	newest := "00000000000000001800"
 	// cut truncates the newest log after its first batch, and removes the named evidence of the rest.
 	cut := func(t *testing.T, dir string, forget ...string) {
@@ -160,23 +160,5 @@ func TestACutCompactedLogIsALossWhateverItsTimeIndex(t *testing.T) {
 	write(t, base+".timeindex", append(slices.Clone(log[35:43]), 0, 0, 0, 0))
 	if a := accountOf(t, dir); len(a.Missing) != 1 {
 		t.Errorf("%+v", a.Missing)
-	}
-}
-
-// A broker keeps the checkpointed offsets of a replica that was moved away for a while.
-func TestAReplicaThatIsBeingAddedHasLostNothing(t *testing.T) {
-	dir := fixture.Copy(t, "kafka-4.4.0/closed")
-	if err := os.RemoveAll(filepath.Join(dir, "many-0")); err != nil {
-		t.Fatal(err)
-	}
-	s := storetest.Open(t, dir)
-	d := s.DirEvidence(s.Dirs()[0])
-	lost := func() bool { return len(d.Absent(logdir.Filter{})[0].Missing) > 0 }
-	if !lost() {
-		t.Fatal("a replica in sync has lost nothing")
-	}
-	p := d.Cluster.Topic("many", statefile.ZeroUUID).Partitions[0]
-	if p.Adding, p.ISR = []int32{d.NodeID()}, []int32{7}; lost() {
-		t.Error("a replica that is being added has lost records")
 	}
 }

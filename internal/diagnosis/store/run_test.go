@@ -1,0 +1,128 @@
+package store_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+func TestWhichLogsAWalkSelects(t *testing.T) {
+	Rows{
+		{"a log dir", "ab|c", With{Has("u-0", "a")}, "[0/t-0/0.log 0/t-0/2.log] [0/u-0/0.log]"},
+		{"one topic", "ab|c", With{Has("u-0", "a"), filter(logdir.Filter{Topic: "u"})}, "[0/u-0/0.log]"},
+		{"the newest segment", "ab|c", With{Given("t-0"), filter(logdir.Filter{Newest: 1})}, "[0/t-0/2.log]"},
+		{"an index stands for its segment", "ab|c", With{Given("0.index")}, "[0/t-0/0.log]"},
+		{"two files", "ab|c", With{Given("2.log", "0.log")}, "[0/t-0/2.log] [0/t-0/0.log]"},
+	}.Check(t, func(c *Cluster) string {
+		var all []string
+		for selection, err := range c.Open().Walk(c.Context(), logdir.WholePartition) {
+			c.Must(err)
+			var paths []string
+			for _, log := range selection.Logs() {
+				paths = append(paths, log.Path)
+			}
+			all = append(all, fmt.Sprint(paths))
+		}
+		return c.Short(strings.Join(all, " "))
+	})
+}
+
+// Go panics if an iterator goes on after a break.
+func TestTheCallerCanEndAWalk(t *testing.T) {
+	c := Changed(t, "a", Has("u-0", "a"), Broker(1, "a"))
+	s := c.Open()
+	for range s.Walk(c.Context(), logdir.WholePartition) {
+		break
+	}
+	for range s.Partitions() {
+		break
+	}
+}
+
+func TestWhatARunCovers(t *testing.T) {
+	Rows{
+		{"a log dir", "a", nil, "the log dir, all of it"},
+		{"one of its topics", "a", With{filter(logdir.Filter{Topic: "t"})}, "the log dir"},
+		{"a partition", "a", With{Given("t-0")}, ""},
+		{"its parent", "a", With{Given("..")}, "the log dir, all of it, by a search"},
+		{"a parent, and then a log dir", "a", With{Copy(".", "../parent/copy"), Given("../parent", ".")}, "the log dir, all of it, by a search"},
+	}.Check(t, func(c *Cluster) string {
+		s := c.Open()
+		d := s.Dirs()[0]
+		return Those(If(s.IsTarget(d), "the log dir"), If(s.SelectsAllOf(d), "all of it"), If(s.FoundBelowPaths(), "by a search"))
+	})
+}
+
+func TestReopenShowsChanges(t *testing.T) {
+	c := Changed(t, "a", wholeBrokers, Disk("empty"))
+	s := c.Open()
+	c.Apply(Has("u-0", "a"))
+	c.Must(s.Reopen())
+	if dirs := s.Dirs(); len(dirs) != 2 || len(dirs[0].Partitions) != 2 {
+		t.Errorf("the log dirs are %v", dirs)
+	}
+}
+
+func TestWhenTheDefaultsOfGraylogApply(t *testing.T) {
+	journal := With{Copied, Write(".lock", ""), RecoveryPoint(None), Rename("t-0", "messagejournal-0")}
+	Rows{
+		{"a broker's log dir", "a", nil, ""},
+		{"a journal", "a", With{journal}, "Kafka 0.9, never compacted, a note"},
+		{"the user names a release", "a", With{journal, Release(2, 8)}, "never compacted, a note"},
+		{"beside a broker's log dir", "a", With{journal, Broker(1, "a")}, "a note"},
+		{"with a server.properties", "a", With{journal, Config("", "0")}, "a note"},
+		{"no target at all", "a", With{Given("absent")}, ""},
+	}.Check(t, func(c *Cluster) string {
+		s := c.Open()
+		return Those(
+			If(s.Version() == evidence.GraylogRelease, "Kafka 0.9"),
+			If(s.PolicyFromFlag() == evidence.PolicyDelete, "never compacted"),
+			If(strings.Contains(strings.Join(s.Notes(), "\n"), "journal of Graylog"), "a note"))
+	})
+}
+
+func TestWhenAnIndexIntervalIsEstimated(t *testing.T) {
+	const everyBatch = "abcdefghijklmnop" // far more entries than the default gives
+	noIndex := Empty("t-0/*index")
+	rows{
+		{"from its own index", everyBatch, nil, "suggested, likely"},
+		{"every setting is known", everyBatch, With{configured("")}, ""},
+		{"the topic sets it", everyBatch, With{KRaft(0), TopicConfig("index.interval.bytes", "4096")}, ""},
+		{"server.properties may set it", everyBatch, With{KRaft(0)}, "suggested, likely"},
+		{"the topic may override server.properties", everyBatch, With{Config(zooKeeper+"log.index.interval.bytes=4096", "0")}, "suggested, likely"},
+		{"from another partition", "a", With{noIndex, Has("t-1", everyBatch)}, "suggested"},
+		{"on another disk", "a", With{noIndex, Disk("d", Meta("version=0 broker.id=0"), Has("t-1", everyBatch))}, "suggested"},
+		{"not from a deleted one", "a", With{noIndex, Has("t-1", everyBatch), Suffix(Deleting, "t-1")}, ""},
+		{"not from one with another topic id", "a", With{noIndex, Has("u-1", everyBatch), Rename("u-1", "t-1")}, ""},
+		{"from one without a topic id", "a", With{noIndex, Has("t-1", everyBatch), Remove("t-1/partition.metadata")}, "suggested"},
+		{"for one without a topic id", "a", With{noIndex, Has("t-1", everyBatch), Remove("t-0/partition.metadata")}, "suggested"},
+	}.check(t, func(s *store.Store, p *logdir.Partition) string {
+		_, suggested := s.SuggestedInterval(p)
+		return Those(If(suggested, "suggested"), If(s.LikelyInterval(p) != store.DefaultIndexInterval, "likely"))
+	})
+}
+
+func TestIndexesOfMissingLogs(t *testing.T) {
+	c := Changed(t, "ab|cd|e", Remove("2.log"))
+	s := c.Open()
+	for _, row := range []struct {
+		code finding.Code
+		file string
+		want int64
+	}{
+		{finding.RecordsMissing, "2.log", 2},
+		{finding.RecordsMissing, "0.log", 0},
+		{finding.RecordsMissing, "1.log", 0},
+		{finding.IndexMissing, "2.log", 0},
+	} {
+		if got := s.IndexesOfMissingLogs([]finding.Finding{finding.At(row.code, c.Path(row.file))}); got != row.want {
+			t.Errorf("%+v: got %d", row, got)
+		}
+	}
+}
