@@ -26,7 +26,7 @@ var (
 
 // mostUsedFlags are the flags that -h shows for each command.
 var mostUsedFlags = map[string][]string{
-	"dump":             {"print-data-log", "tail", "offset", "from-offset", "from-time", "grep", "producer-id", "schemas", "only-damaged", "topic", "format"},
+	"dump":             {"print-data-log", "tail", "offset", "from-offset", "from-time", "grep", "producer-id", "schemas", "topic", "format"},
 	"index":            {"simulate", "html", "topic", "newest", "format"},
 	"sanity-check":     {"notes", "fail-on", "ignore", "baseline", "topic", "kafka-version", "format"},
 	"lookup":           {"offset", "timestamp", "verify", "map", "topic", "partition", "format"},
