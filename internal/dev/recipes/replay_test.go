@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -84,10 +83,10 @@ func consumeAll(t *testing.T, address, topic string, count int) map[int32][]repl
 
 func TestReplay(t *testing.T) {
 	const topic = "orders-restored"
-	dir, logDir := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
 	original := map[int32][]replayedRecord{0: awkwardRecords(1_700_000_000_000), 1: awkwardRecords(1_600_000_000_000)}
 	for number, records := range original {
-		writePartition(t, logDir, number, records)
+		writePartition(t, filepath.Join(dir, "data"), number, records)
 	}
 	cluster := oracle.Open(t).ClusterUp(oracle.BrokerOpts{Format: true, Create: []oracle.Topic{
 		{Name: topic, Partitions: len(original), Config: map[string]string{"retention.ms": "-1"}},
@@ -117,15 +116,16 @@ func TestReplay(t *testing.T) {
 		})
 	}
 
-	blocks := manual.Blocks(t, "docs/recipes.md")
-	block := blocks[slices.IndexFunc(blocks, func(b manual.Block) bool { return b.Section() == "Replay an export into a topic" })]
-	commands := strings.ReplaceAll(block.Text, "docs/recipes/replay.py", recipe("replay.py"))
-	run(t, dir, "env", "LOGDIR="+logDir, "BROKER="+cluster.Address(), "sh", "-ec", commands)
+	for _, block := range manual.Blocks(t, "docs/recipes.md") {
+		if block.Section() == "Replay an export into a topic" {
+			run(t, dir, "env", "BROKER="+cluster.Address(), "sh", "-ec", strings.ReplaceAll(block.Text, "docs/recipes/replay.py", recipe("replay.py")))
+		}
+	}
 	if diff := cmp.Diff(original, consumeAll(t, cluster.Address(), topic, len(original[0])+len(original[1]))); diff != "" {
 		t.Errorf("-original +replayed:\n%s", diff)
 	}
 
 	for topic, want := range map[string]string{"tiny": "too large", "narrow": "Unknown partition", "absent": "Unknown topic"} {
-		t.Run("a failed delivery to "+topic, func(t *testing.T) { requireFailure(t, "orders.ndjson", topic, want) })
+		t.Run("a failed delivery to "+topic, func(t *testing.T) { requireFailure(t, "export/orders.ndjson", topic, want) })
 	}
 }
