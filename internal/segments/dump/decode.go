@@ -69,13 +69,17 @@ func (w *renderer) decodeKey(b *recordbatch.Batch, r *recordbatch.Record) (d dec
 	case w.topic != topics.None:
 		d.internal = w.internal.Decode(w.topic, r)
 	case w.decodes():
-		if w.schemaDecoder == nil {
-			// With --only-undecodable, a value that fits no schema is an error even if the topic has no subject.
-			w.schemaDecoder = w.schemas.Decoder(w.name, w.OnlyUndecodable && !w.lacksRegistry)
-		}
-		d.schema = w.schemaDecoder.DecodeKey(r)
+		d.schema = w.schemaDecoderOfLog().DecodeKey(r)
 	}
 	return d
+}
+
+func (w *renderer) schemaDecoderOfLog() *schemas.Decoder {
+	if w.schemaDecoder == nil {
+		// With --only-undecodable, a value that fits no schema is an error even if the topic has no subject.
+		w.schemaDecoder = w.schemas.Decoder(w.name, w.OnlyUndecodable && !w.lacksRegistry)
+	}
+	return w.schemaDecoder
 }
 
 // decodeValue completes the result of decodeKey.

@@ -23,12 +23,13 @@ type decoding struct {
 
 // decodes reports whether records go through a decoder, which gives them a text or an error.
 func (d *decoding) decodes() bool {
-	return d.givesText() || d.schemas.Keys.LeastSize > 0 || d.schemas.Values.LeastSize > 0
+	return d.givesText() || d.lacksRegistry || d.schemas.Keys.LeastSize > 0 || d.schemas.Values.LeastSize > 0
 }
 
 // givesText reports whether keys and values may be more than their bytes.
 func (d *decoding) givesText() bool {
-	return d.topic != topics.None || d.schemas.Key != nil || d.schemas.Value != nil || d.schemas.Registry != nil
+	hasRegistry := d.schemas.Registry != nil && !d.lacksRegistry
+	return d.topic != topics.None || d.schemas.Key != nil || d.schemas.Value != nil || hasRegistry
 }
 
 // internalTopicOf returns the internal topic that a file belongs to, or None. A KRaft checkpoint always holds cluster

@@ -42,6 +42,19 @@ func intactRecords(ctx context.Context, f io.ReaderAt, size int64) iter.Seq2[*re
 	}
 }
 
+// mayLackSchemas reports whether a record of b may need the registry that the dump lacks. A short cut must not skip it then.
+func (w *renderer) mayLackSchemas(b *recordbatch.Batch) bool {
+	if !w.lacksRegistry {
+		return false
+	}
+	for w.decoder.Reset(b); w.decoder.Next(); {
+		if key, value := w.schemaDecoderOfLog().MayBeFramed(w.decoder.Record()); key || value {
+			return true
+		}
+	}
+	return false
+}
+
 // frameHint finds out whether a search without any registry tests the raw bytes of records that look framed. That only decides
 // about a hint, so the first record with a value is enough, and a plain search takes no longer.
 type frameHint struct {
@@ -83,7 +96,7 @@ func (h *frameHint) lookAt(ctx context.Context, b *recordbatch.Batch) {
 	defer decoder.Within(ctx) // returns its memory to the budget
 	for decoder.Reset(b); !h.isSettled && decoder.Next(); {
 		if r := decoder.Record(); r.HasValue {
-			key, value := h.sources.Decoder("", false).LookFramed(r)
+			key, value := h.sources.Decoder("", false).MayBeFramed(r)
 			h.isDue = key && h.searchesKeys || value && h.searchesValues
 			h.isSettled = true
 		}

@@ -131,7 +131,7 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 		shown = 0
 		if w.appendedValues(b) { // the fast path has printed all values
 			shown = int64(b.Count)
-		} else if !w.batchIsUnchecked && d.rulesOutBatch(b) {
+		} else if !w.batchIsUnchecked && d.rulesOutBatch(b) && !w.mayLackSchemas(b) {
 			w.out.addFindings(w.contentFaults(b))
 		} else if b.HasContent() { // more than its header is available
 			shown = w.records(d, b, d.Format)

@@ -93,23 +93,34 @@ func (w *writer) choice(t *avroType, what string) (*avroMember, *Error) {
 	return &t.members[i], nil
 }
 
-func (w *writer) avroBoolean(*avroType) *Error {
+func (w *writer) boolean() (bool, *Error) {
 	b, err := w.take(1)
 	if err == nil && b[0] > 1 && w.isStrict {
 		w.readPosition--
-		return w.fail("a boolean can't be %d", b[0])
+		return false, w.fail("a boolean can't be %d", b[0])
 	}
-	w.out = strconv.AppendBool(w.out, err == nil && b[0] == 1) // as in Java, other bytes are false
-	return err
+	return err == nil && b[0] == 1, err // as in Java, other bytes are false
 }
 
-func (w *writer) avroInteger(t *avroType) *Error {
+// integer reads an int or a long.
+func (w *writer) integer(t *avroType) (int64, *Error) {
 	start := w.readPosition
 	n, err := w.long()
 	if (n != int64(int32(n)) || w.readPosition-start > binary.MaxVarintLen32) && t.name == "int" {
 		w.readPosition = start
-		return w.fail("the number has more than 32 bits")
+		return 0, w.fail("the number has more than 32 bits")
 	}
+	return n, err
+}
+
+func (w *writer) avroBoolean(*avroType) *Error {
+	b, err := w.boolean()
+	w.out = strconv.AppendBool(w.out, b)
+	return err
+}
+
+func (w *writer) avroInteger(t *avroType) *Error {
+	n, err := w.integer(t)
 	w.logicalInteger(n, t.logical)
 	return err
 }

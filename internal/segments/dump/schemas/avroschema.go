@@ -16,11 +16,12 @@ import (
 // avroType is a type of an Avro schema, with its references resolved. kafsck dump prints a record by calling write,
 // which decodes one value of the type into JSON. The Avro library is used here to parse the schema's text.
 type avroType struct {
-	name    string // the full name, or that of a primitive or a collection
-	write   func(*writer, *avroType) *Error
-	members []avroMember // fields, branches, symbols, or the one type of all items
-	size    int          // of a fixed
-	logical logical      // the logicalType, such as a decimal or a timestamp
+	name     string // the full name, or that of a primitive or a collection
+	write    func(*writer, *avroType) *Error
+	encoding avroEncoding
+	members  []avroMember // fields, branches, symbols, or the one type of all items
+	size     int          // of a fixed
+	logical  logical      // the logicalType, such as a decimal or a timestamp
 	// ignoresDecimal is only set for a whole schema, if that has a decimal with invalid parameters.
 	ignoresDecimal bool
 	fingerprint    uint64 // only of a whole schema too: the CRC-64-AVRO of its canonical form
@@ -146,7 +147,7 @@ type avroUse struct {
 // build stores the type for n in *to. A reference to a named type is only recorded in a.uses, and parseAvro resolves
 // it once all types are defined.
 func (a *avroTypes) build(to **avroType, n *avro.SchemaNode, namespace string) {
-	t := &avroType{name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
+	t := &avroType{name: n.Type, write: avroWriters[n.Type], encoding: avroEncodings[n.Type], size: n.Size, logical: logicalOf(n)}
 	if *to = t; t.write == nil { // not a built-in type, so n.Type refers to a named one
 		a.uses = append(a.uses, avroUse{to, namespace, strings.TrimPrefix(n.Type, ".")})
 		return

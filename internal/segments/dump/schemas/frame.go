@@ -85,9 +85,10 @@ type parts struct {
 	offset     int64
 }
 
+// set takes the parts of r. It runs for every record, so it only marks the old headers as absent.
 func (p *parts) set(r *recordbatch.Record) {
-	p.key = part{data: r.Key, isPresent: r.HasKey}
-	p.value = part{data: r.Value, isPresent: r.HasValue}
+	p.key.data, p.key.isPresent, p.key.header.HasValue = r.Key, r.HasKey, false
+	p.value.data, p.value.isPresent, p.value.header.HasValue = r.Value, r.HasValue, false
 	p.offset = r.Offset
 	if r.HeaderCount == 0 {
 		return

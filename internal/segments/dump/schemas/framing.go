@@ -175,8 +175,13 @@ func (d *sideDecoder) looksFramed(record *parts) bool {
 	return !beginsWithItsLength
 }
 
-// LookFramed reports whether the key and the value of a record, taken by themselves, look as if they had a schema in a registry.
-func (d *Decoder) LookFramed(r *recordbatch.Record) (key, value bool) {
+// MayBeFramed reports whether the key and the value of a record are stated to be framed, or look so by themselves.
+func (d *Decoder) MayBeFramed(r *recordbatch.Record) (key, value bool) {
 	d.parts.set(r)
-	return d.key.looksFramed(&d.parts), d.value.looksFramed(&d.parts)
+	return d.key.mayBeFramed(&d.parts), d.value.mayBeFramed(&d.parts)
+}
+
+func (d *sideDecoder) mayBeFramed(record *parts) bool {
+	p := d.partOf(record)
+	return p.isPresent && d.statedFraming(p) == Framed || d.looksFramed(record)
 }

@@ -27,14 +27,16 @@ type version struct {
 
 // avroVersion returns the decoder for a whole schema.
 func avroVersion(t *avroType) *version {
-	decode := func(w *writer) *Error {
-		if err := t.write(w, t); err != nil {
-			return err
+	decode := func(w *writer) (err *Error) {
+		if w.isProbe {
+			err = w.skipAvro(t, 0)
+		} else {
+			err = t.write(w, t)
 		}
-		if w.readPosition < len(w.data) {
+		if err == nil && w.readPosition < len(w.data) {
 			return w.fail("the schema only accounts for %d of its %d bytes", w.readPosition, len(w.data))
 		}
-		return nil
+		return err
 	}
 	return &version{format: formatAvro, name: t.name, decode: decode, fingerprint: t.fingerprint, ignoresDecimal: t.ignoresDecimal}
 }

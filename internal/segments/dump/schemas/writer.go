@@ -22,8 +22,9 @@ type writer struct {
 	unknownValues int    // how many values are written without their meaning: an enum's as a number, an Any in base64
 
 	// isProbe means that it only matters whether the data fits. Every error is then probeError, which has no reason.
-	isProbe    bool
-	probeError Error
+	isProbe       bool
+	probeError    Error
+	skippedValues int // of Avro, by a probe
 
 	protobuf protobufState
 }
@@ -36,6 +37,7 @@ func (w *writer) reset(data []byte) {
 	w.hasExtraBytes = false
 	w.packedAny = nil
 	w.unknownValues = 0
+	w.skippedValues = 0
 }
 
 func (w *writer) fail(format string, args ...any) *Error {
@@ -101,8 +103,6 @@ func (w *writer) bytes(b []byte) *Error {
 // float writes the shortest number that reads back as x. JSON has no NaN or infinity, so those become strings.
 func (w *writer) float(x float64, bits int) {
 	switch size := math.Abs(x); {
-	case w.isProbe: // formatting costs more than the rest of most records
-		w.literal("0")
 	case math.IsNaN(x):
 		w.literal(`"NaN"`)
 	case math.IsInf(x, 1):
