@@ -56,7 +56,7 @@ func TestARemoteFolderIsAPartition(t *testing.T) {
 		cmdtest.ExpectOutput(t, 0, "healthy: 0 errors", append([]string{"sanity-check"}, matching(t, filepath.Join(folder, "*"))...)...)
 		cmdtest.ExpectOutput(t, 0, "the record at offset 300", "lookup", "--offset", "300", folder)
 		cmdtest.ExpectOutput(t, 0, `healthy: examined \d+ indexes`, "index", folder)
-		cmdtest.ExpectOutput(t, 0, "^(lz4|ledger) 0 300\n$", "dump", "-f", `%t %p %o\n`, "--from-offset", "300", "--to-offset", "300", folder)
+		cmdtest.ExpectOutput(t, 0, "^(lz4|ledger) 0 300\n$", "dump", "--quiet", "--committed=false", "-f", `%t %p %o\n`, "--from-offset", "300", "--to-offset", "300", folder)
 		cmdtest.ExpectOutput(t, 0, "no index is damaged", "rebuild-index", folder)
 		cmdtest.ExpectOutput(t, 0, `-0: kept .* offsets 0 to (599|1456), in \d segments\n  written to .*\n(Read|  transactions)`, "salvage", folder, "--out-dir", filepath.Join(t.TempDir(), "out"))
 		cmdtest.ExpectOutput(t, 1, "doesn't change remote segments", "rebuild-index", "--in-place", folder)
