@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/base/outcome"
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
@@ -36,6 +37,10 @@ func scope(sc store.Scope) Change { return option(func(o *store.Options) { o.Sco
 
 func filter(f logdir.Filter) Change { return option(func(o *store.Options) { o.Filter = f }) }
 
+func onlyOffset(offset int64) Change {
+	return scope(store.Scope{Logs: true, Offsets: &offsets.Span{First: offset, Last: offset}})
+}
+
 var (
 	checksAll     = scope(store.Scope{Logs: true, Indexes: store.IndexesChecked})
 	checksIndexes = scope(store.Scope{Indexes: store.IndexesChecked})
@@ -58,6 +63,13 @@ func TestCoverageAfterEveryFileWasOpened(t *testing.T) {
 		{"a named index", "ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index")}, "1 headers-only"},
 		{"a partition that isn't chosen", "a", With{checksAll, Has("u-0", "a"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
 		{"a segment that isn't chosen", "ab|c", With{checksAll, filter(logdir.Filter{Newest: 1})}, "3 not-chosen"},
+		{"a named log that isn't chosen", "a", With{readsLogs, Has("u-0", "a"), Given("0.log", "u-0/0.log"), filter(logdir.Filter{Topic: "t"})}, "1 not-chosen"},
+		{"a named checkpoint", "a", With{checksAll, Given(HighWatermarks)}, ""},
+		{"an index named with its log", "ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index", "0.log", "0.timeindex")}, ""},
+		{"a named log, for a command that selects", "ab", With{scope(store.Scope{Logs: true, Indexes: store.IndexesChecked, Selects: true}), Given("0.log")}, ""},
+		{"indexes are all that is left", "ab", With{checksAll, Remove("0.log")}, "2 log-absent, fails"},
+		{"the missing log has the offsets that matter", "ab|cd|e", With{onlyOffset(3), Remove("2.log")}, "2 log-absent, fails"},
+		{"it has others", "ab|cd|e", With{onlyOffset(4), Remove("2.log")}, ""},
 	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open(), ".log", "index") })
 }
 
@@ -76,6 +88,7 @@ func TestWhichLogsLackAnIndex(t *testing.T) {
 	Rows{
 		{"no .index", "ab|c", With{checksIndexes, Remove("2.index")}, "1 index-absent"},
 		{"an empty log needs none", "ab|", With{checksIndexes, Remove("2.index")}, ""},
+		{"nor does a swap file", "ab|c", With{checksIndexes, Remove("0.*index"), Suffix(".swap", "0.log")}, ""},
 		{"a rolled segment without a .timeindex", "ab|c", With{checksIndexes, Remove("0.timeindex")}, "1 index-absent"},
 		{"the active one after a crash", "ab|c", With{checksIndexes, Remove("2.timeindex")}, ""},
 		{"the active one after a clean shutdown", "ab|c", With{checksIndexes, Remove("2.timeindex"), Stopped}, "1 index-absent"},
@@ -113,4 +126,50 @@ func TestTalliesThatFindingsHaveReported(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}
 	}
+}
+
+func TestATallyNamesItsFirstFile(t *testing.T) {
+	c := Changed(t, "a|b", checksAll, Given("1.log", "0.log"))
+	var sum store.Coverage
+	sum.Add(c.Open().Coverage())
+	sum.Add(store.Coverage{})
+	var got []string
+	for _, tally := range sum.LeftOut() {
+		got = append(got, c.Short(tally.First)+": "+tally.String())
+	}
+	want := "0/t-0/0.log: not checked: 2 files that kafsck didn't read; 0/t-0/0.log: checked in part: 2 logs without the indexes"
+	if all := strings.Join(got, "; "); !strings.HasPrefix(all, want) {
+		t.Error(all)
+	}
+}
+
+// The run reads all logs, and its targets and coverage show what has become of each further file.
+func TestWhichStraysARunAdopts(t *testing.T) {
+	inPlace := scope(store.Scope{Logs: true, InPlace: true})
+	asBroker := scope(store.Scope{Logs: true, AsBroker: true})
+	fixture := With{readsLogs, readsArchives, Copied}
+	Rows{
+		{"a renamed log", "a", With{fixture, Copy("0.log", "a.bin")}, "0/a.bin"},
+		{"one that the user has named too", "a", With{fixture, Copy("0.log", "a.bin"), Given(".", "a.bin"), repeats}, ""},
+		{"another program's snapshot", "a", With{fixture, Write("a.snapshot", "\x00\x01\x02")}, ""},
+		{"an index stands for its log", "a", With{fixture, Copy("0.log", "a.log"), Write("a.index", ""), option(func(o *store.Options) { o.IndexMeansLog = true })}, "0/a.log"},
+		{"a compressed log takes its place", "a", With{fixture, compressed("0.log")}, ""},
+		{"not in a broker's partition", "a", With{readsLogs, readsArchives, compressed("0.log"), Given("t-0")}, "0/t-0/0.log.gz"},
+		{"not for a command that writes beside it", "a", With{fixture, inPlace, compressed("0.log")}, "unread 0/t-0/0.log.gz"},
+		{"a backup of a broker's log", "a", With{readsLogs, Copy("0.log", "0.log.orig")}, "unread 0/t-0/0.log.orig"},
+		{"a broker has that segment anyway", "a", With{asBroker, Copy("0.log", "t-0/old/0.log")}, ""},
+		{"it lacks that segment", "a", With{asBroker, Copy("0.log", "t-0/old/5.log")}, "unread 0/t-0/old/5.log"},
+	}.Check(t, func(c *Cluster) string {
+		s := c.Open()
+		var all []string
+		for _, t := range s.Targets() {
+			if t.FoundBySearch {
+				all = append(all, t.Path)
+			}
+		}
+		for _, file := range s.Unread() {
+			all = append(all, "unread "+file.Path)
+		}
+		return c.Short(strings.Join(all, ", "))
+	})
 }

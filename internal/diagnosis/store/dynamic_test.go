@@ -30,6 +30,15 @@ func TestDynamicRetention(t *testing.T) {
 		{"num.io.threads=17", "", "", ignored},
 		{"", "log.retention.ms=5", "log.local.retention.ms=6", refusable},
 		{"", "log.retention.ms=5 log.local.retention.ms=4", "", applied},
+		{"num.io.threads=4", "log.retention.ms=5", "", applied},
+		{"num.io.threads=3", "log.retention.ms=5", "", refusable},
+		{"log.retention.ms=5", "log.retention.ms=0", "", Setting[int64]{5, FromBroker, false}},
+		{"", "log.retention.ms=5", "log.local.retention.ms=5", applied},
+		{"", "log.retention.ms=5", "log.local.retention.ms=-1", refusable},
+		{"log.retention.bytes=5", "log.retention.ms=5", "log.local.retention.bytes=6", refusable},
+		{"log.retention.bytes=-1", "log.retention.ms=5", "log.local.retention.bytes=6", applied},
+		{"log.local.retention.bytes=-2", "log.retention.ms=5", "", applied},
+		{"log.local.retention.bytes=4", "log.retention.ms=5", "log.retention.bytes=3", refusable},
 		{"log.retention.bytes=many", "log.retention.ms=5", "", refusable},
 	} {
 		var got TopicConfig

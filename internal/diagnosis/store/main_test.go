@@ -1,6 +1,10 @@
 package store_test
 
 import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"os"
 	"testing"
 
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
@@ -47,9 +51,30 @@ func metadataFlag(name string) Change {
 // Options that several tests need.
 var (
 	wholeBrokers  = option(func(o *store.Options) { o.ConfigDirs = true })
+	repeats       = option(func(o *store.Options) { o.Repeats = true })
 	readsLogs     = option(func(o *store.Options) { o.Scope.Logs = true })
 	readsArchives = option(func(o *store.Options) { o.Archives = true })
 )
 
 // zooKeeper is the beginning of a server.properties for broker 0.
 const zooKeeper = "broker.id=0 zookeeper.connect=h:1 "
+
+// compressed replaces a file as gzip does.
+func compressed(name string) Change {
+	return Do(func(c *Cluster) {
+		var data bytes.Buffer
+		w := gzip.NewWriter(&data)
+		_, err := w.Write(c.Read(c.Path(name)))
+		c.Must(errors.Join(err, w.Close()))
+		c.Apply(Write(name+".gz", data.Bytes()), Remove(name))
+	})
+}
+
+// link creates a symbolic link.
+func link(name, to string) Change {
+	return Do(func(c *Cluster) {
+		if err := os.Symlink(c.Path(to), c.Path(name)); err != nil {
+			c.Skip(err)
+		}
+	})
+}

@@ -66,3 +66,12 @@ func TestWhichFaultsBecomeUnsupported(t *testing.T) {
 		}
 	}
 }
+
+func TestWhereANewFormatMayBe(t *testing.T) {
+	c := Changed(t, "a", newerKafka, Mkdir("remote-log-index-cache"), Given(".."))
+	for _, file := range []string{"0.log", "meta.properties", "remote-log-index-cache/a.index"} {
+		if !c.Open().MarkUnsupported(&finding.Finding{Code: finding.Unsupported, Severity: finding.Error, File: c.Path(file)}) {
+			t.Errorf("not in %s", file)
+		}
+	}
+}

@@ -1,10 +1,13 @@
 package store_test
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/base/outcome"
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
@@ -97,6 +100,7 @@ func TestWhenAnIndexIntervalIsEstimated(t *testing.T) {
 		{"server.properties may set it", everyBatch, With{KRaft(0)}, "suggested, likely"},
 		{"the topic may override server.properties", everyBatch, With{Config(zooKeeper+"log.index.interval.bytes=4096", "0")}, "suggested, likely"},
 		{"from another partition", "a", With{noIndex, Has("t-1", everyBatch)}, "suggested"},
+		{"not for a copy outside any log dir", "a", With{noIndex, Copy("t-0", "../x/saved"), Given("../x/saved")}, ""},
 		{"on another disk", "a", With{noIndex, Disk("d", Meta("version=0 broker.id=0"), Has("t-1", everyBatch))}, "suggested"},
 		{"not from a deleted one", "a", With{noIndex, Has("t-1", everyBatch), Suffix(Deleting, "t-1")}, ""},
 		{"not from one with another topic id", "a", With{noIndex, Has("u-1", everyBatch), Rename("u-1", "t-1")}, ""},
@@ -125,4 +129,65 @@ func TestIndexesOfMissingLogs(t *testing.T) {
 			t.Errorf("%+v: got %d", row, got)
 		}
 	}
+}
+
+func TestSizeCountsTheChosenFiles(t *testing.T) {
+	size := func(changes ...Change) store.Size { return Changed(t, "a|b", changes...).Open().Size() }
+	oneLog := size(Given("0.log")).Logs
+	if all := size(); oneLog == 0 || all.Logs != 2*oneLog || all.All <= all.Logs {
+		t.Errorf("one log has %d bytes, and the partition %+v", oneLog, all)
+	}
+	if newest := size(filter(logdir.Filter{Newest: 1})); newest.Logs != oneLog {
+		t.Errorf("the newest log has %d bytes, want %d", newest.Logs, oneLog)
+	}
+}
+
+func TestOneWorkerMeansOneWaiter(t *testing.T) {
+	for workers, want := range map[int]int{1: 1, 2: 16} {
+		if got := store.Of(t.Context(), nil, store.Options{Workers: workers}).Waiters(); got != want {
+			t.Errorf("%d workers: got %d, want %d", workers, got, want)
+		}
+	}
+}
+
+// A log dir in a backup has the ids of the real one, which must not count as a conflict.
+func TestALogDirInABackupIsCheckedByItself(t *testing.T) {
+	c := Changed(t, "a", KRaft(0), readsLogs, Archived, Rename("../packed.tar", "backup.tar"), Given("."))
+	s := c.Open()
+	backup := s.Targets()[1].LogDir
+	if dirs, disks := s.Dirs(), s.DirEvidence(backup).Broker.Dirs; len(dirs) != 1 || len(disks) != 1 || disks[0] != backup {
+		t.Errorf("the run has the log dirs %v, and the backup's broker %v", dirs, disks)
+	}
+}
+
+func TestWhichDirectoriesAreABrokersLogDirs(t *testing.T) {
+	rows{
+		{"a broker has used it", "a", nil, "true"},
+		{"a folder of fixtures", "a", With{Copied}, "false"},
+		{"log.dirs names it", "a", With{Copied, Config("", "0")}, "true"},
+		{"log.dirs names another one", "a", With{Copied, Config("", "other")}, "false"},
+	}.check(t, func(s *store.Store, p *logdir.Partition) string { return fmt.Sprint(s.IsLogDirOfBroker(p.LogDir())) })
+}
+
+func TestStandardInputIsAPathToo(t *testing.T) {
+	c := Changed(t, "a", Archived)
+	c.Dirs, c.Options.Stdin = []string{"-"}, bytes.NewReader(c.Read(c.Path("../packed.tar")))
+	if got := targets(c); got != "log dir stdin/0" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestWhichFilesNarrowMakesMatter(t *testing.T) {
+	Rows{
+		{"the missing log had the offset", "ab|cd|e", With{Remove("2.log")}, "[0/t-0/2.index]"},
+		{"it is of another partition", "ab|cd|e", With{Has("u-0", "ab|cd|e"), Remove("u-0/2.log")}, "[] and no failure"},
+	}.Check(t, func(c *Cluster) string {
+		c.Apply(scope(store.Scope{Logs: true, Selects: true}), expanded("?-0"))
+		s := c.Open()
+		unread := c.Short(fmt.Sprint(s.Narrow(s.Targets()[0], offsets.Span{First: 3, Last: 3})))
+		if s.Coverage().Outcome() == outcome.Fine {
+			return unread + " and no failure"
+		}
+		return unread
+	})
 }

@@ -1,12 +1,18 @@
 package store_test
 
 import (
+	"archive/zip"
+	"bytes"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
+	"time"
 
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
 // targets lists what a run reads, and then the paths that it can't open.
@@ -55,6 +61,10 @@ func TestTheDisksOfABroker(t *testing.T) {
 		{"a configured disk is missing", "a", With{Config(zooKeeper, "0", "d"), wholeBrokers}, "log dir 0, log dir d"},
 		{"the disks are mounted elsewhere", "a", With{Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
 		{"log.dirs names a partition", "a", With{Config(zooKeeper, "0/t-0"), Given()}, "log dir 0/t-0"},
+		{"log.dirs has a link to the disk", "a", With{link("../d", "."), Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
+		{"a partition of another broker stays", "a", With{both, Broker(1, "a"), wholeBrokers, Given("../1/t-0", "../d")}, "partition 1/t-0, log dir d, log dir 0"},
+		{"an empty disk that isn't configured", "a", With{Config(zooKeeper, "0"), Disk("d", Write("README", "x")), wholeBrokers}, "log dir 0, error d"},
+		{"the user names the missing disk", "a", With{Config("broker.id=0", "d"), Given(".", "../d"), wholeBrokers}, "log dir 0, log dir d"},
 		{"log.dirs names the parent of a log dir", "a", With{Config(zooKeeper, "."), Given()}, "log dir ."},
 	}.Check(t, targets)
 }
@@ -84,6 +94,8 @@ func TestFoldersOfSegments(t *testing.T) {
 		{"it has leader epochs", "a", With{besideLogDir, noLooseFolders, Write("../saved/leader-epoch-checkpoint", "0\n0\n")}, "log dir 0, partition saved"},
 		{"it has a topic id", "a", With{besideLogDir, noLooseFolders, Copy("t-0/partition.metadata", "../saved/partition.metadata")}, "log dir 0, partition saved"},
 		{"inside a given log dir", "a", With{Copy("0.log", "saved/0.log"), Given(".", "saved"), wholeBrokers}, "log dir 0"},
+		{"inside one that isn't given", "a", With{Copy("0.log", "saved/0.log"), Given("saved"), wholeBrokers}, "partition 0/saved"},
+		{"it has a partition's name", "a", With{Copy("0.log", "../x/u-0/0.log"), Given(".", "../x/u-0"), noLooseFolders}, "log dir 0, partition x/u-0"},
 	}.Check(t, targets)
 }
 
@@ -99,6 +111,7 @@ func TestPathsThatArentKafkas(t *testing.T) {
 		{"nothing but a text", "a", With{beside("README", "hello\n"), Given("README")}, "file 0/README"},
 		{"a folder beside a copied partition", "a", With{beside("expected/a.txt", "x"), Given("t-0", "expected")}, "partition 0/t-0"},
 		{"a folder somewhere else", "a", With{beside("../expected/a.txt", "x"), Given("t-0", "../expected")}, "partition 0/t-0, error expected"},
+		{"a folder beside a broker's partition", "a", With{skipForeign, Write("expected/a.txt", "x"), Given("t-0", "expected")}, "partition 0/t-0, error 0/expected"},
 		{"an empty folder", "a", With{skipForeign, Copied, Mkdir("empty"), Given("t-0", "empty")}, "partition 0/t-0, error 0/empty"},
 		{"a folder beside a log dir may be a disk", "a", With{skipForeign, Disk("d", Write("a.txt", "x"))}, "log dir 0, error d"},
 	}.Check(t, targets)
@@ -106,7 +119,7 @@ func TestPathsThatArentKafkas(t *testing.T) {
 
 func TestWhatPathsStandFor(t *testing.T) {
 	indexMeansLog := option(func(o *store.Options) { o.IndexMeansLog = true })
-	repeats := option(func(o *store.Options) { o.Repeats = true })
+	belowLogDirs := option(func(o *store.Options) { o.BelowLogDirs = true })
 	list := Do(func(c *Cluster) { c.Dirs = []string{strings.Join(c.Dirs, ", ")} })
 	Rows{
 		{"a list as in log.dirs", "a", With{Broker(1, "a"), list}, "log dir 0, log dir 1"},
@@ -120,8 +133,18 @@ func TestWhatPathsStandFor(t *testing.T) {
 		{"the index is missing", "a", With{Given("0.index"), indexMeansLog, Remove("0.index")}, "file 0/t-0/0.log"},
 		{"the log is missing", "a", With{Given("0.index"), indexMeansLog, Remove("0.log")}, "file 0/t-0/0.index"},
 		{"both are missing", "a", With{Given("7.index"), indexMeansLog}, "error 0/t-0/7.index"},
+		{"a snapshot stands for no log", "a", With{Given("1.snapshot"), indexMeansLog, Write("1.log", "")}, "file 0/t-0/1.snapshot"},
+		{"nor does a missing one", "a", With{Given("0.snapshot"), indexMeansLog}, "error 0/t-0/0.snapshot"},
+		{"nor does a partition", "a", With{Given("t-0"), indexMeansLog}, "partition 0/t-0"},
+		{"a link to a partition", "a", With{link("../t-0", "t-0"), Given("../t-0")}, "partition t-0"},
+		{"for a command that wants its real place", "a", With{link("../t-0", "t-0"), Has("u-0", "a"), Given("../t-0", "u-0/0.log"), belowLogDirs}, "partition 0/t-0, file 0/u-0/0.log"},
+		{"a list of places in an archive", "a", With{Has("u-0", "a"), Archived, Given("../packed.tar/0/t-0", "../packed.tar/0/u-0"), list}, "partition packed.tar/0/t-0, partition packed.tar/0/u-0"},
 		{"all that is in a log dir", "a", With{expanded("*")}, "log dir 0"},
 		{"all that is in a partition", "a", With{expanded("t-0/*")}, "partition 0/t-0"},
+		{"for a command that repeats and selects", "a", With{expanded("t-0/*"), repeats, scope(store.Scope{Selects: true})}, "partition 0/t-0"},
+		{"for one that repeats and has a filter", "a", With{expanded("t-0/*"), repeats, filter(logdir.Filter{Newest: 1})}, "partition 0/t-0"},
+		{"an archive in a log dir stays apart", "a", With{Archived, Rename("../packed.tar", "z.tar"), expanded("*")}, "log dir 0, log dir 0/z.tar/0"},
+		{"so does a folder of segments", "a", With{Copy("0.log", "z/0.log"), expanded("*")}, "log dir 0, partition 0/z"},
 		{"a partition and a file of its log dir", "a", With{Given("t-0", "meta.properties")}, "partition 0/t-0"},
 		{"some files of a partition", "a", With{Given("0.log", "t-0/partition.metadata")}, "file 0/t-0/0.log, file 0/t-0/partition.metadata"},
 		{"all files of a folder of logs", "a", With{Copy("0.log", "saved/0.log"), expanded("saved/*")}, "file 0/saved/0.log"},
@@ -132,6 +155,7 @@ func TestOptionsThatEndARun(t *testing.T) {
 	Rows{
 		{"a relative log dir", "a", With{properties("log.dirs=data"), Given()}, "is relative"},
 		{"a path stands in for it", "a", With{properties("log.dirs=data"), wholeBrokers}, ""},
+		{"a name of one letter", "a", With{properties("log.dirs=d"), Given()}, "is relative"},
 		{"a variable in log.dirs", "a", With{properties("log.dirs=${env:DIRS}"), Given()}, "depends on a variable"},
 		{"a path stands in for that", "a", With{properties("log.dirs=${env:DIRS}"), wholeBrokers}, ""},
 		{"the settings of a client", "a", With{properties("bootstrap.servers=h:1")}, "not the server.properties"},
@@ -142,7 +166,7 @@ func TestOptionsThatEndARun(t *testing.T) {
 		{"it names an empty directory", "a", With{Mkdir("../empty"), metadataFlag("../empty")}, "no KRaft metadata log"},
 	}.Check(t, func(c *Cluster) string {
 		if _, err := store.Open(c.Context(), c.Dirs, c.Options); err != nil {
-			return Phrases(err.Error(), "is relative", "depends on a variable", "not the server.properties", "no KRaft metadata log")
+			return Phrases(err.Error(), "is relative", "a Windows path", "depends on a variable", "not the server.properties", "no KRaft metadata log")
 		}
 		return ""
 	})
@@ -158,6 +182,12 @@ func TestNotes(t *testing.T) {
 		{"an empty partition", "a", With{Remove("t-0/*"), Given("t-0")}, "directory is empty"},
 		{"a segment outside the partitions", "a", With{loose}, "outside any partition"},
 		{"a command that reads it", "a", With{loose, readsLogs}, ""},
+		{"three such segments", "a", With{loose, Write("./1.log", "x"), Write("./2.log", "x")}, "outside any partition"},
+		{"four", "a", With{loose, Write("./1.log", "x"), Write("./2.log", "x"), Write("./3.log", "x")}, "outside any partition, 1 more file"},
+		{"a foreign file", "a", With{Write("README", "x"), Given("t-0", "README"), option(func(o *store.Options) { o.SkipForeign = true })}, "aren't Kafka's"},
+		{"no segment is too old", "a", With{filter(logdir.Filter{ModifiedSince: time.Unix(1, 0)})}, ""},
+		{"there is no partition", "a", With{Remove("t-0"), filter(logdir.Filter{ModifiedSince: time.Unix(1, 0)})}, ""},
+		{"there is no segment", "a", With{Remove("0.*"), filter(logdir.Filter{ModifiedSince: time.Unix(1, 0)})}, ""},
 		{"an archive", "a", With{archive, readsArchives}, "has archives"},
 		{"a command that can't read archives", "a", With{archive}, ""},
 		{"a setting that can't be parsed", "a", With{Config("log.preallocate=yes", "0")}, "can't parse log.preallocate=yes"},
@@ -170,7 +200,7 @@ func TestNotes(t *testing.T) {
 		{"one with an empty partition", "a", With{Has("u-0", "a"), Remove("u-0/*"), Archived}, "has no files in u-0"},
 	}.Check(t, func(c *Cluster) string {
 		return Phrases(strings.Join(c.Open().Notes(), "\n"), "directory is empty", "outside any partition", "has archives",
-			"can't parse log.preallocate=yes", "can't confirm", "are not used", "was packed while", "has no files in u-0")
+			"aren't Kafka's", "1 more file", "older than", "can't parse log.preallocate=yes", "can't confirm", "are not used", "was packed while", "has no files in u-0")
 	})
 }
 
@@ -190,4 +220,46 @@ func TestWhereTheCoordinatorsOfAClusterAre(t *testing.T) {
 		}
 		return c.Short(strings.Join(paths, ", "))
 	})
+}
+
+func TestWhatARunSaysAboutItsSelection(t *testing.T) {
+	topics := func(pattern string, partitions ...int32) Change {
+		return filter(logdir.Filter{Topic: pattern, Partitions: partitions})
+	}
+	since := func(t time.Time) Change { return filter(logdir.Filter{ModifiedSince: t}) }
+	download := With{Copy("0.log", "../x/a.log"), Given(".", "../x/a.log")}
+	Rows{
+		{"one of two topics doesn't exist", "a", With{topics("t,u")}, "matches no partition"},
+		{"one of two numbers doesn't", "a", With{topics("", 0, 1)}, "matches no partition"},
+		{"both flags were given", "a", With{topics("t", 0, 1)}, "matches no partition, must match both"},
+		{"a file has no partition", "a", With{download, topics("t")}, "have no effect"},
+		{"only such a file was given", "a", With{download, Given("../x/a.log"), topics("t")}, "have no effect"},
+		{"no topic matches", "a", With{topics("u")}, "0: no partition in it"},
+		{"the log dir is from --config", "a", With{topics("u"), Config("", "0"), Given()}, "0: no partition in it"},
+		{"only the checkpoint has the topic", "a", With{topics("t"), Remove("t-0")}, ""},
+		{"all segments are too old", "a", With{since(time.Now().Add(time.Hour))}, "no segment in it"},
+		{"a partition without segments isn't", "a", With{since(time.Now().Add(time.Hour)), Broker(1, "a", Remove("0.*"))}, "older than"},
+	}.Check(t, func(c *Cluster) string {
+		s, err := store.Open(c.Context(), c.Dirs, c.Options)
+		if err != nil {
+			return Phrases(err.Error(), "0: no partition in it", "no segment in it")
+		}
+		return Phrases(strings.Join(s.Notes(), "\n"), "matches no partition", "must match both", "have no effect", "older than")
+	})
+}
+
+// A zipped attachment often has a tarball of a log dir.
+func TestAnArchiveInAnArchive(t *testing.T) {
+	zipped := func(name string) Change {
+		return Do(func(c *Cluster) {
+			var data bytes.Buffer
+			w := zip.NewWriter(&data)
+			c.Must(errors.Join(w.AddFS(fstest.MapFS{name: {Data: c.Read(c.Path("../packed.tar"))}}), w.Close()))
+			c.Apply(Write("../a.zip", data.Bytes()), Given("../a.zip"))
+		})
+	}
+	Rows{
+		{"it is named like one", "a", With{Archived, zipped("b.tar")}, "log dir a.zip/b.tar/0"},
+		{"only its content shows that", "a", With{Archived, zipped("b")}, "log dir a.zip/b/0"},
+	}.Check(t, targets)
 }

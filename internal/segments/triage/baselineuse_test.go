@@ -20,6 +20,8 @@ func TestWhatBecomesOfABaseline(t *testing.T) {
 	index := at(finding.IndexNotIncreasing, "in/b-0/0.index")
 	note := at(finding.OffsetGap, "in/c-0/0.log")
 	note.Severity = finding.Info
+	otherNote := *note
+	otherNote.File = "in/b-0/0.log"
 	all := extentOfRun{paths: []string{"in"}}
 	type findings = []*finding.Finding
 	for _, c := range []struct {
@@ -47,6 +49,10 @@ func TestWhatBecomesOfABaseline(t *testing.T) {
 		{"an absolute path", extentOfRun{paths: []string{"/in"}}, findings{at(log.Code, "/"+log.File)}, "", "unused outside /in/a-0/0.log"},
 		{"another working directory", extentOfRun{paths: []string{"."}}, findings{at(log.Code, "a-0/0.log")}, "", "unused outside a-0/0.log"},
 		{"a bundle", extentOfRun{}, nil, "", "unused"},
+		{"an archive around it wasn't read", all, findings{log, at(finding.FileUnread, "in/b-0")}, finding.FileUnread, ""},
+		{"a new note beside it", all, findings{log, &otherNote}, "", "0.index"},
+		{"headers are enough for an index", extentOfRun{paths: all.paths, depth: sanity.Headers}, findings{log}, "", "0.index"},
+		{"the chosen topic is somewhere else", extentOfRun{paths: []string{"other"}, filter: logdir.Filter{Topic: "b"}}, findings{log}, "", ""},
 	} {
 		rules := Rules{FailOn: finding.Error, Ignore: []finding.Code{c.ignore}, Baseline: baselineOf(t, log, index, note)}
 		check := func(emit Emit) (sanity.Summary, error) {
@@ -74,4 +80,13 @@ func describeUse(use BaselineUse) string {
 		words = append(words, "outside")
 	}
 	return strings.TrimSpace(strings.Join(append(words, use.FoundAs), " "))
+}
+
+func TestWhatTheWorkingDirectoryReaches(t *testing.T) {
+	run := extentOfRun{paths: []string{"."}}
+	for file, want := range map[string]bool{"a-0/0.log": true, "../a-0/0.log": false, "/a-0/0.log": false} {
+		if got := run.reaches(file); got != want {
+			t.Errorf("%s: got %t", file, got)
+		}
+	}
 }

@@ -59,6 +59,9 @@ func TestTheStepAfterADryRun(t *testing.T) {
 		{"a snapshot is missing", "a*|c", With{Stopped, Remove("2.snapshot")}, "rebuild-index --in-place 0"},
 		{"it is missing on a read-only disk", "a*|c", With{Stopped, Remove("2.snapshot"), readOnly}, "rebuild-index --out-dir OUT 0"},
 	}.Check(t, afterRebuild(rebuild.Options{Snapshots: true}))
+	Rows{
+		{"only damaged snapshots are wanted", "a*|c", With{Stopped, Append("2.snapshot", "x")}, rebuildInPlace + "0"},
+	}.Check(t, afterRebuild(rebuild.Options{Snapshots: true, OnlyDamaged: true}))
 }
 
 func TestTheStepAfterWritingIndexes(t *testing.T) {
@@ -71,6 +74,7 @@ func TestTheStepAfterWritingIndexes(t *testing.T) {
 		{"in a copy", "ab", With{wrongIndex("t-0", 0), Copied}, "sanity-check 0/t-0"},
 		{"in two named logs of copies", "ab|c", With{wrongIndex("t-0", 0), second, Copied, Given("0.log", "u-0/0.log")}, "sanity-check 0/t-0 0/u-0"},
 		{"in a chosen copy", "ab", With{wrongIndex("t-0", 0), second, Copied, topic("t")}, "sanity-check 0/t-0"},
+		{"in the log dirs of --config", "ab", With{wrong, second, Config("broker.id=0", "0"), Given()}, "status --config server.properties 0"},
 		{"in two chosen copies", "ab", With{wrongIndex("t-0", 0), second, Copied, topic("t,u")}, "sanity-check --topic t,u 0"},
 	}.Check(t, afterRebuild(rebuild.Options{InPlace: true, OnlyDamaged: true}))
 	Rows{{"after a quick run", "ab", With{Stopped, Remove("0.index")}, "status --quick 0"}}.Check(t, afterRebuild(rebuild.Options{InPlace: true, OnlyDamaged: true, Quick: true}))
@@ -110,5 +114,17 @@ func TestWhichNeededFilesAreOnlyAdvisable(t *testing.T) {
 	}.Check(t, func(c *Cluster) string {
 		files := runRebuild(c, rebuild.Options{}).Totals.Files
 		return fmt.Sprint(files.Needed, files.Advisable)
+	})
+}
+
+func TestTheStepForWhatARebuildHasLeftOut(t *testing.T) {
+	Rows{
+		{"a broker's log is missing", "ab|c", With{Stopped, Remove("2.log")}, "status 0/t-0"},
+		{"it was renamed", "ab|c", With{Stopped, Suffix(".bak", "2.log")}, "turn that file"},
+		{"it is missing in an archive", "ab|c", With{Stopped, Remove("2.log"), Archived}, ""},
+		{"retention may have deleted it", "ab|c", With{Stopped, Remove("0.log")}, ""},
+	}.Check(t, func(c *Cluster) string {
+		after := runRebuild(c, rebuild.Options{})
+		return gist(c, triage.ForLeftOutOfRebuild(after.Store, after.Coverage))
 	})
 }

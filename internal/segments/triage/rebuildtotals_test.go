@@ -2,10 +2,12 @@ package triage
 
 import (
 	"io/fs"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/base/outcome"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -175,6 +177,50 @@ func TestWhatTheTotalsRememberOfALog(t *testing.T) {
 		logs := totalsOf(rebuild.Options{}, c.plan, rebuild.Plan{}).Logs
 		if got := (facts{logs.LostEnds, logs.ZeroedEnds, logs.CutShort, logs.TooNew}); got != c.want {
 			t.Errorf("%s: got %+v", c.name, got)
+		}
+	}
+}
+
+func TestWhatTheTotalsConclude(t *testing.T) {
+	const remote = "t-0/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA.log"
+	zeros := &finding.Finding{Code: finding.LogZeroTail, Severity: finding.Warning, Detail: finding.Detail{MayHideBatches: true}}
+	badSector := rebuild.Plan{Files: []rebuild.Index{{Unreadable: true}}, Err: &fs.PathError{Err: syscall.EIO}}
+	dryRun, inPlace := rebuild.Options{}, rebuild.Options{InPlace: true}
+	for name, c := range map[string]struct{ got, want bool }{
+		"OnlyRemote with a remote segment":    {totalsOf(dryRun, rebuild.Plan{Log: remote}).OnlyRemote(), true},
+		"OnlyRemote with a local one too":     {totalsOf(dryRun, rebuild.Plan{Log: remote}, rebuild.Plan{}).OnlyRemote(), false},
+		"OnlySnapshots without Kinds":         {totalsOf(rebuild.Options{Snapshots: true}).OnlySnapshots(), true},
+		"OnlySnapshots with Kinds":            {totalsOf(rebuild.Options{Snapshots: true, Kinds: []indexfile.Kind{indexfile.Offset}}).OnlySnapshots(), false},
+		"a bad sector refuses a dry run":      {totalsOf(dryRun).IsRefused(&badSector), false},
+		"it refuses a run in place":           {totalsOf(inPlace).IsRefused(&badSector), true},
+		"another error refuses a dry run":     {totalsOf(dryRun).IsRefused(&rebuild.Plan{Files: badSector.Files, Err: fs.ErrPermission}), true},
+		"OutDirUsed without an OutDir":        {totalsOf(inPlace, rebuild.Plan{Err: fs.ErrExist}).Segments.OutDirUsed, false},
+		"recovery accepts damage":             {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros}), true},
+		"it accepts that of a spared segment": {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros, Spared: true}), false},
+		"a lost end is a fault of the log":    {totalsOf(dryRun).FaultsOfLog(&rebuild.Plan{Lost: []finding.Finding{{}}, LostEnd: true}) != nil, false},
+		"a written index is verified":         {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x"}), true},
+		"a written snapshot is verified":      {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x", Snapshot: true}), false},
+		"two sparse files count once":         {len(totalsOf(dryRun, rebuild.Plan{Files: []rebuild.Index{{Sparse: true}, {Sparse: true}}}).Files.SparseIn) == 1, true},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: got %t", name, c.got)
+		}
+	}
+}
+
+func TestWhenARunOnlyDoubtsTheEnds(t *testing.T) {
+	zeroed := LogTotals{ZeroedEnds: true}
+	for _, c := range []struct {
+		totals RebuildTotals
+		want   bool
+	}{
+		{RebuildTotals{Logs: zeroed, Outcome: outcome.Incomplete}, true},
+		{RebuildTotals{Logs: zeroed, Outcome: outcome.Damage}, false},
+		{RebuildTotals{Logs: zeroed, Outcome: outcome.Incomplete, Failures: 1}, false},
+		{RebuildTotals{Outcome: outcome.Incomplete}, false},
+	} {
+		if got := c.totals.OnlyDoubtsEnds(); got != c.want {
+			t.Errorf("%+v: got %t", c.totals, got)
 		}
 	}
 }

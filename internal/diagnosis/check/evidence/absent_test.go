@@ -130,6 +130,7 @@ func TestSuspicionsAboutAbsentPartitions(t *testing.T) {
 	rows{
 		{"it is there", "ab", nil, ""},
 		{"both checkpoints list it", "ab", With{gone}, "listed, lacked, suspected, may lack"},
+		{"the lines have no valid name", "ab", With{Write(HighWatermarks, "0\n2\nt -1 5\n.. 0 5\n"), Copy(HighWatermarks, RecoveryPoints)}, ""},
 		{"both list it at 0", "", With{gone}, "lacked, suspected, may lack"},
 		{"only the recovery points do", "ab", With{gone, HighWatermark(None)}, "listed"},
 		{"a new partition has no recovery point", "ab", With{neighbor, gone, RecoveryPoint(None)}, "listed, lacked, suspected"},

@@ -236,6 +236,7 @@ func TestSuspectedGaps(t *testing.T) {
 		{"preallocated indexes of an empty log", "", With{Zeros("0.index", 80), Zeros("0.timeindex", 120)}, ""},
 		{"the newest log is gone", "ab|", With{Remove("2.log")}, "after"},
 		{"a running broker may have appended", "ab", With{HighWatermark(3), Running}, ""},
+		{"its index has a batch that the log lacks", "abc", With{Cut(2), Running}, "after"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		p := firstPartition(c, d)
 		base := p.NextBaseOffset(-1)
@@ -262,5 +263,31 @@ func TestIsLeftByCleaner(t *testing.T) {
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		p := firstPartition(c, d)
 		return fmt.Sprint(evidence.IsLeftByCleaner(p, &p.Segments[0], offsets.Span{First: 2, Last: 3}, c.Open().Compaction(p)))
+	})
+}
+
+// The metadata log has no retention: only a snapshot replaces its first records. Here it begins at 2.
+func TestAGapBeforeTheMetadataLog(t *testing.T) {
+	beginsAt2 := With{Mkdir(MetadataDir), Rename("2.log", MetadataDir+"/2.log")}
+	rows{
+		{"no snapshot", "ab|cd", With{beginsAt2}, "true"},
+		{"a snapshot ends before it", "ab|cd", With{beginsAt2, MetadataSnapshot(1, nil)}, "true"},
+		{"a snapshot reaches it", "ab|cd", With{beginsAt2, MetadataSnapshot(2, nil)}, "false"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		_, exists := evidence.GapBefore(open(c, d.Listing.Partitions[0]), 2)
+		return fmt.Sprint(exists)
+	})
+}
+
+func TestWhatSuggestsThatOffset2WasWritten(t *testing.T) {
+	nothingElse := With{Checkpointed(None), noSnapshots, noEpochs}
+	rows{
+		{"nothing", "ab", nil, "false"},
+		{"a later log", "ab.|", With{nothingElse}, "true"},
+		{"a log that begins there", "ab|", With{nothingElse}, "false"},
+		{"no segment is left", "ab", With{nothingElse, Remove("0.*")}, "false"},
+		{"a running broker has no log", "ab", With{Remove("0.*"), Running}, "false"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return fmt.Sprint(evidence.HasReached(firstPartition(c, d), 2))
 	})
 }

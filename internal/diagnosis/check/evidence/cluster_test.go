@@ -174,6 +174,7 @@ func TestWhatShowsThatANodeHasRun(t *testing.T) {
 		{"a registration", "a", With{Formatted, unused, peer(1, Register(0, "0"))}, "past"},
 		{"a record in its metadata log", "a", With{Formatted, unused, Metadata()}, "past"},
 		{"a formatted metadata log", "a", With{blankMetadata, unused}, ""},
+		{"a snapshot at 0 with topics", "a", With{Formatted, unused, MetadataSnapshot(0, map[string]int32{"t": 0})}, "past"},
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
 		return Those(If(d.HasHistory(), "history"), If(d.HasOwnPast(), "past"))
 	})
@@ -204,6 +205,7 @@ func TestWhenTheOperatorMustChooseAmongLogDirs(t *testing.T) {
 		{"a disk and its backup", "a", With{backup}, "true"},
 		{"log.dirs names the disk", "a", With{backup, Config(withZooKeeper, "0")}, "false"},
 		{"the other disk has a backup", "a", With{secondDisk(neighbor), Disk("c", Copy("../b", "."))}, "true"},
+		{"log.dirs has the disk and its backup", "a", With{backup, Config(withZooKeeper, "0", "b")}, "false"},
 		{"a copy from another cluster", "a", With{backup, Meta("version=0 broker.id=0 cluster.id=x")}, "false"},
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.IsBrokerUnclear()) })
 }
@@ -227,4 +229,15 @@ func TestASummaryOfTheMetadata(t *testing.T) {
 	if got := findings(c, s.DirEvidence(s.Dirs()[0])); got != retired {
 		t.Errorf("a partition that was moved: got %q", got)
 	}
+}
+
+func TestWhenACopyOfTheMetadataIsUndamaged(t *testing.T) {
+	rows{
+		{"it is intact", "a", With{KRaft(0)}, "true"},
+		{"a batch is damaged", "a", With{KRaft(0), CorruptMetadata(2)}, "false"},
+		{"a segment can't be read", "a", With{KRaft(0), Write(MetadataDir+"/4.log", "x"), Unreadable(MetadataDir + "/4.log")}, "false"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		replayed, _ := evidence.Replay(c.Context(), open(c, d.Listing.Partitions[0])) // the last row has an error
+		return fmt.Sprint(replayed.Undamaged)
+	})
 }

@@ -27,6 +27,8 @@ func TestConvertedLineEndings(t *testing.T) {
 		{"carriage returns were added", "abc", copied("x\ny", "\n", "\r\n"), "0-2"},
 		{"one was removed from each batch", "abc", copied("x\r\ny", "\r\n", "\n"), "0-2"},
 		{"too many were removed to put them back", "abc", copied(strings.Repeat("line\r\n", 50), "\r\n", "\n"), "0-2"},
+		{"only a header is left", "abc", With{Write("0.log", batchtest.OneRecord(0)[:61]), noIndexes}, ""},
+		{"the log has garbage", "abc", With{Write("0.log", batchtest.Noise(1, 500)), noIndexes}, ""},
 		{"the log was only truncated", "abc", With{Tear(2)}, ""},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		damage := stateOf(c, d, evidence.Known{}).Damage
@@ -60,6 +62,23 @@ func TestWhichFindingsANewerKafkaMayCause(t *testing.T) {
 	} {
 		if got := evidence.MayBeNewer(c.Open().FS(), new(finding.At(row.code, c.Path(row.file)))); got != row.want {
 			t.Errorf("%s: got %t", row.name, got)
+		}
+	}
+}
+
+// Only the second of three batches has a line feed, which has become CR LF.
+func TestWhichDamageAConversionExplains(t *testing.T) {
+	segment := batchtest.NewSegment(0)
+	for offset, value := range []string{"xxx", "x\ny", "zzz"} {
+		segment.Add(batchtest.NewBatch(int64(offset), 1000, batchtest.KV("k", value)))
+	}
+	size := int64(len(segment.Data) / 3)
+	c := Changed(t, "abc", Write("0.log", bytes.ReplaceAll(segment.Data, []byte("x\ny"), []byte("x\r\ny"))), noIndexes)
+	d := firstDir(c)
+	conversion := evidence.Converted(firstPartition(c, d).Segments[0].Log, stateOf(c, d, evidence.Known{}).Damage)
+	for position, want := range map[int64]bool{size - 1: false, size: true, 2 * size: true, 2*size + 1: false} {
+		if got := conversion.Caused(&finding.Finding{File: c.Path("0.log"), Position: position}); got != want {
+			t.Errorf("at %d: got %t", position, got)
 		}
 	}
 }

@@ -163,6 +163,7 @@ func TestMistakesInLogDirs(t *testing.T) {
 		{"it leaves out the second disk", "a", With{secondDisk(neighbor), Config(withZooKeeper, "0")}, "b: " + wrong},
 		{"it leaves out an empty disk", "a", With{secondDisk(), Config(withZooKeeper, "0")}, ""},
 		{"it leaves out a copy", "a", With{secondDisk(Copy("../0/t-0", "t-0")), Config(withZooKeeper, "0")}, ""},
+		{"that copy waits for its deletion", "a", With{secondDisk(Mkdir("u-0" + Deleting)), Config(withZooKeeper, "0")}, ""},
 
 		{"a subdirectory has a meta.properties", "a", With{inner("data")}, wrong},
 		{"a subdirectory has checkpoints", "a", With{Has("u-0", "a"), Mkdir("data"), Rename("u-0", "data/u-0"), Copy(HighWatermarks, "data/"+HighWatermarks)}, wrong},
@@ -188,6 +189,8 @@ func TestLookInto(t *testing.T) {
 		{"it has a copy of the partition", "ab", With{Copy("t-0", "old/t-0")}, "harmless"},
 		{"it has another partition", "ab", With{Copy("t-0", "old/u-0")}, "only here"},
 		{"it has a deleted partition", "ab", With{Copy("t-0", "old/u-0"+Deleting)}, "harmless"},
+		{"it has a newer log dir, and then a backup", "ab", With{On("0/old/a", Mkdir("."), Meta("version=0 broker.id=0"), Has("t-0", "abc")), On("0/old/b", Mkdir("."), Meta("version=0 broker.id=0"), Has("t-0", "ab"))}, "may be newer"},
+		{"it has a log dir that is named like a partition", "ab", With{On("0/old/kafka-1", Mkdir("."), Meta("version=0 broker.id=0"), Has("t-0", "ab"))}, "backup"},
 		{"it is a backup", "ab", With{logDir(Has("t-0", "ab"))}, "backup"},
 		{"it is a longer log dir", "ab", With{logDir(Has("t-0", "abc"))}, "may be newer"},
 		{"it has no high watermarks", "ab", With{logDir(Has("t-0", "a"), unused)}, "may be newer"},
@@ -276,6 +279,9 @@ func TestTheQuorumOfAController(t *testing.T) {
 		{"both settings are there", "a", With{single, Config(onlyVoter+" controller.quorum.bootstrap.servers=h:1", "0")}, ""},
 		{"a broker may use bootstrap servers", "a", With{kafka37, KRaft(0), Voters(9), Config(dynamic+" process.roles=broker", "0")}, ""},
 		{"a dynamic quorum", "a", With{single, DynamicVoters("0"), Config(dynamic, "0")}, ""},
+		{"only quorum-state shows that it is dynamic", "a", With{single, Write(QuorumState, `{"leaderId":0,"leaderEpoch":1,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`), Config(dynamic, "0")}, ""},
+		{"neither setting is there", "a", With{single, Config("process.roles=broker,controller node.id=0", "0")}, ""},
+		{"the controller has never run", "a", With{blankMetadata, gone, Voters(0), Config(dynamic, "0")}, ""},
 
 		{"the only voter has another directory id", "a", With{single, DynamicVoters("old")}, "error " + mismatch},
 		{"one of two voters has", "a", With{single, DynamicVoters("old", "1")}, "warning " + mismatch},
@@ -373,6 +379,7 @@ func TestRoomForStartup(t *testing.T) {
 		{"the new checkpoints don't fit", "a", With{disk(logdir.Space{Free: 36 * block})}, "warning disk-full"},
 		{"new indexes don't fit", "a", With{disk(logdir.Space{Free: 37 * block}), Remove("0.index")}, "warning disk-full"},
 		{"one block is free", "a", With{disk(logdir.Space{Free: block})}, "warning disk-full"},
+		{"a segment without a log needs no index", "a|b", With{disk(logdir.Space{Free: 37 * block}), Remove("0.log", "0.index")}, ""},
 		{"no block is free", "a", With{disk(logdir.Space{Free: block - 1})}, "error disk-full"},
 		{"root may use the reserved blocks", "a", With{disk(logdir.Space{Reserved: 37 * block})}, ""},
 		{"a read-only mount may be a copy", "a", With{disk(logdir.Space{ReadOnly: true})}, "warning disk-full"},
@@ -393,4 +400,34 @@ func TestRecordsThatApacheKafkaCantRead(t *testing.T) {
 		{"Confluent has its own types", "a", With{withLevel("confluent.metadata.version", 100), unknownType}, ""},
 		{"a newer release may have it", "a", With{withLevel("metadata.version", 999), unknownType}, ""},
 	}.check(t, mismatches)
+}
+
+func TestANodeWithoutMetadataSegmentsGoesBackToASnapshot(t *testing.T) {
+	noLog := With{Write(MetadataDir+"/leader-epoch-checkpoint", "0\n1\n1 0\n"), Remove(MetadataLog)}
+	rows{
+		{"it has one", "a", With{single, MetadataSnapshot(2, nil), noLog}, "true"},
+		{"it has none", "a", With{single, noLog}, "false"},
+		{"it has its segments", "a", With{single, MetadataSnapshot(2, nil)}, "false"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.MetadataGoesBack()) })
+}
+
+func TestAMissingDiskNamesItsOnlyReplicas(t *testing.T) {
+	onB := func(replicas ...int32) Change {
+		disks := []cluster.UUID{DiskID("b"), DiskID("1")}[:len(replicas)]
+		return With{single, Register(0, "0", "b"), gone, neighbor, State(cluster.Partition{Replicas: replicas, ISR: replicas, Directories: disks})}
+	}
+	rows{
+		{"one replica", "a", With{onB(0), Config(onlyVoter, "0")}, "has no disk, the only replica of t-0"},
+		{"two replicas", "a", With{onB(0, 1), Config(onlyVoter, "0")}, "has no disk"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
+		return Phrases(fmt.Sprint(d.Fit().Faults), "has no disk", "the only replica of t-0")
+	})
+}
+
+func TestRoomRepeatsTheCheckOfOneDisk(t *testing.T) {
+	c := Changed(t, "a")
+	c.Options.Space = func(string) (logdir.Space, error) { return logdir.Space{Size: 1 << 30, Block: 4096}, nil }
+	if d := firstDir(c); d.Room(c.Path(".")) == nil || d.Room(c.Path("../other")) != nil {
+		t.Error("it reports the wrong disk")
+	}
 }

@@ -42,6 +42,7 @@ func TestAGapInATopicThatIsNotCompacted(t *testing.T) {
 		{"the placeholder isn't at the base offset", "ab..|._", With{KRaft(0), Write("4.log", placeholder(5))}, "lost 2-3"},
 		{"a repair may have given up the end of a v1 log", "ab..|", With{KRaft(0), Legacy(0, 2)}, "uncertain 2-3"},
 		{"the v1 log goes on", "ab..|e", With{KRaft(0), Legacy(0, 2)}, "lost 2-3"},
+		{"it goes on after an empty log", "ab..|.|f", With{KRaft(0), Legacy(0, 2)}, "lost 2-3, lost 4-4"},
 		{"a v2 log would have a placeholder", "ab..|", With{KRaft(0)}, "lost 2-3"},
 	}.check(t, findings)
 }
@@ -210,6 +211,7 @@ func TestLogsInGaps(t *testing.T) {
 		{"nothing shows compaction", "ab|cd|ef", With{renamed, Remove(CleanerOffsets)}, "2-3"},
 		{"two segments were renamed", "ab|c|d|ef", With{renamed, Suffix(".1", "3.log"), Remove("3.*index")}, "2-2, 3-3"},
 		{"an empty log has its name", "ab|cd|ef", With{renamed, Write("2.log", "")}, "2-3"},
+		{"a log with other bytes has its name", "ab|cd|ef", With{renamed, Write("2.log", make([]byte, 100))}, ""},
 		{"it is a copy of a live log", "ab|cd|ef", With{Copy("2.log", "2.log.1")}, ""},
 		{"its offsets are in a live log", "abcd|ef", With{Write("2.log.1", batchtest.OneRecord(2))}, ""},
 		{"it is before the first log", "~~cd|ef", With{Write("0.log.1", batchtest.OneRecord(0))}, ""},
@@ -231,4 +233,13 @@ func TestLogsInGaps(t *testing.T) {
 		}
 		return strings.Join(texts, ", ")
 	})
+}
+
+func TestOpenTransactionsNeedNoConstructor(t *testing.T) {
+	c := Changed(t, "A")
+	var open evidence.OpenTransactions
+	open.Add(firstPartition(c, firstDir(c)).Segments[0].Log.FirstHeader())
+	if len(open) != 1 {
+		t.Error(open)
+	}
 }

@@ -2,10 +2,13 @@ package evidence_test
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -139,6 +142,8 @@ func TestAnIndexPastTheEnd(t *testing.T) {
 		{"the cleaner never empties the newest one", "", With{CleanedTo(0), index}, "lost 0-5"},
 		{"no cleaner has run", "......|g", With{index}, "lost 0-5"},
 		{"a clean shutdown with an empty log", "", With{index, Stopped}, ""},
+		{"the time index is untrimmed after a shutdown", "ab", With{index, noSnapshots, Zeros("0.timeindex", 120), Stopped, Checkpointed(1)}, "lost 2-5"},
+		{"there is no time index", "ab", With{index, Remove("0.timeindex")}, "lost 2-5"},
 
 		{"a time entry", "ab", With{timeEntry}, "lost 2-5"},
 		{"a time entry, and a clean shutdown", "ab", With{timeEntry, Stopped}, ""},
@@ -218,4 +223,43 @@ func TestAnUnreadLogProvesNoLoss(t *testing.T) {
 		state, err := d.Partition(firstPartition(c, d), evidence.Known{})
 		return fmt.Sprint(err != nil, " ", describe(state.Findings))
 	})
+}
+
+// The logs at 2 and 4 are gone. A link leads nowhere, as it does to a disk that isn't mounted.
+func TestALossMayBeInALogThatCantBeListed(t *testing.T) {
+	brokenLink := func(name string) Change {
+		return Do(func(c *Cluster) {
+			if err := os.Symlink("nowhere", c.Path(name)); err != nil {
+				c.Skip(err)
+			}
+		})
+	}
+	lost := With{KRaft(0), Remove("2.*", "4.*")}
+	rows{
+		{"at the first lost offset", "ab|cd|e|f", With{lost, brokenLink("2.log")}, "can't read"},
+		{"at the last one", "ab|cd|e|f", With{lost, brokenLink("4.log")}, "can't read"},
+		{"before them", "ab|cd|e|f", With{lost, brokenLink("1.log")}, ""},
+		{"after them", "ab|cd|e|f", With{lost, brokenLink("6.log")}, ""},
+		{"it is an index", "ab|cd|e|f", With{lost, brokenLink("2.index")}, ""},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return Phrases(fmt.Sprint(stateOf(c, d, evidence.Known{}).Findings), "can't read")
+	})
+}
+
+func TestTheFindingAboutAReplacedLog(t *testing.T) {
+	for isConfirmed, want := range map[bool]string{true: "lost", false: "doubtful"} {
+		if got := describe([]finding.Finding{evidence.ReplacedLogFinding("0.log", isConfirmed)}); got != want {
+			t.Errorf("confirmed %t: got %q", isConfirmed, got)
+		}
+	}
+}
+
+// A check that has already read a log passes its map on. This one is of a log that has lost its last batch.
+func TestAKnownMapReplacesTheFile(t *testing.T) {
+	short := Changed(t, "a")
+	c := Changed(t, "ab")
+	known := evidence.Known{Maps: map[string]logcheck.Map{c.Path("0.log"): stateOf(short, firstDir(short), evidence.Known{}).SegmentEnds[0]}}
+	if got := describe(stateOf(c, firstDir(c), known).Findings); got != "lost 1-1" {
+		t.Errorf("got %q", got)
+	}
 }

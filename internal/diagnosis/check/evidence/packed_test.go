@@ -34,8 +34,30 @@ func TestWhichSegmentsRetentionMayHaveTakenDuringACopy(t *testing.T) {
 		"no setting is known":                   {vanishedSegment{retention: assumed, closed: true, age: young, oldest: true}, true},
 		"the topic is tiered":                   {vanishedSegment{retention: Retention{Tiered: true}, closed: true}, true},
 		"the policy doesn't delete":             {vanishedSegment{closed: true, shortened: true}, false},
+		"the limit is 0 ms":                     {vanishedSegment{retention: Retention{Deletes: true, MsKnown: true, Bytes: -1}}, true},
+		"an unseen size may be at work":         {vanishedSegment{retention: Retention{Deletes: true, Ms: day.Milliseconds(), MsKnown: true, Bytes: 1000}, closed: true, age: young, shortened: true}, true},
 	} {
 		if got := c.segment.mayHaveExpired(); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestWhichSegmentsRetentionHasCertainlyTaken(t *testing.T) {
+	bySize := Retention{Deletes: true, Ms: -1, Bytes: 1000, BytesKnown: true}
+	for name, c := range map[string]struct {
+		segment vanishedSegment
+		want    bool
+	}{
+		"the log is too large":      {vanishedSegment{retention: bySize, oldest: true, logBytes: 1000}, true},
+		"it is smaller":             {vanishedSegment{retention: bySize, oldest: true, logBytes: 999}, false},
+		"an older log is left":      {vanishedSegment{retention: bySize, logBytes: 1000}, false},
+		"the size is unlimited":     {vanishedSegment{retention: Retention{Deletes: true, Bytes: -1, BytesKnown: true}, oldest: true}, false},
+		"the limit is only assumed": {vanishedSegment{retention: Retention{Deletes: true}, oldest: true, age: new(time.Minute)}, false},
+		"the policy doesn't delete": {vanishedSegment{retention: Retention{BytesKnown: true}, oldest: true}, false},
+		"the topic is tiered":       {vanishedSegment{retention: Retention{Tiered: true}, oldest: true}, true},
+	} {
+		if got := c.segment.hasExpired(); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/advice"
 	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -296,4 +297,41 @@ func TestPlaceholdersThatHarmABroker(t *testing.T) {
 		{"the cleaner hasn't reached it", "a|<b|c", noTime, undated},
 		{"nobody reads the directory", "a|b|c", With{noTime, Suffix(Stray, "t-0")}, "info stray-records"},
 	}.check(t, findings)
+}
+
+func TestAPartitionMayComeFromAnUnseenDisk(t *testing.T) {
+	unlisted := With{neighbor, Checkpointed(None)}
+	rows{
+		{"the metadata log is on another disk", "a", With{unlisted, Formatted}, "true"},
+		{"this disk has its high watermark", "a", With{Formatted}, "false"},
+		{"the configuration has only this disk", "a", With{unlisted, Formatted, Config(onlyBroker, "0")}, "false"},
+		{"the broker has registered only this disk", "a", With{unlisted, KRaft(0)}, "false"},
+		{"it has registered another one", "a", With{unlisted, KRaft(0), Register(0, "0", "b")}, "true"},
+		{"no broker has used this disk", "a", With{Formatted, unused}, "false"},
+		{"with ZooKeeper", "a", With{unlisted}, "false"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return fmt.Sprint(d.MayComeFromUnseenDisk(firstPartition(c, d)))
+	})
+}
+
+func TestWhichFindingsAreAnUnfinishedInstallation(t *testing.T) {
+	for f, want := range map[*finding.Finding]bool{
+		{Code: finding.PartitionDelete, Severity: finding.Error}:   true,
+		{Code: finding.PartitionDelete, Severity: finding.Warning}: false,
+		{Code: finding.PartitionStray, Severity: finding.Error}:    false,
+		nil: false,
+	} {
+		if got := evidence.IsUnfinishedInstallation(f); got != want {
+			t.Errorf("%+v: got %t", f, got)
+		}
+	}
+}
+
+func TestWhatStartupDoesWithAStray(t *testing.T) {
+	rows{
+		{"since 3.7", "a", With{KRaft(1), Release(3, 7)}, "renames"},
+		{"before 3.7", "a", With{KRaft(1), Release(3, 6)}, "deletes"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return Phrases(stateOf(c, d, evidence.Known{}).Findings[0].Broker, "renames", "deletes")
+	})
 }

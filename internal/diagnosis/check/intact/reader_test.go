@@ -140,6 +140,7 @@ func TestWhatAReaderLeavesOut(t *testing.T) {
 
 		{"a batch is there twice", "abc", With{stored(0, 1, 1, 2)}, "0, 1, duplicate 1-1, 2"},
 		{"two batches were swapped", "abcd", With{stored(0, 2, 1, 3)}, "0, 1 moved, 2, 3"},
+		{"two batches follow a later one", "abcde", With{stored(0, 3, 1, 2, 4)}, "0, 1 moved, 2 moved, 3, 4"},
 		{"damage follows the swapped batches", "abcdef", With{stored(0, 2, 1, 3, 4, 5), Corrupt(4)}, "0, 1 moved, 2, 3, batch-crc-mismatch 4-4, 5 after loss"},
 		{"an offset is too high", "abc", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss"},
 		{"an offset is too low", "abcde", With{Shift(3, 0)}, "0, 1, 2, out-of-place 3-3, 4 after loss"},
@@ -363,5 +364,104 @@ func TestACursorReadsInPortions(t *testing.T) {
 			words = append(words, "fails")
 		}
 		return strings.Join(words, " ")
+	})
+}
+
+// Zeros that reach into the base offset 0x0125 leave 0x25. Here they precede a batch that seems to have the offset 2.
+func TestAnOffsetAfterZeros(t *testing.T) {
+	then := func(offset int64) Change {
+		return With{Zero(1), nothingElse, Append("0.log", batchtest.OneRecord(offset))}
+	}
+	rows{
+		{"the next batch follows it", "abc", With{then(3)}, "0, log-zero-hole 1-1, 2 after loss, 3"},
+		{"the next batch leaves no room for 258", "abc", With{then(258)}, "0, log-zero-hole 1-1, 2 after loss, 258"},
+		{"it leaves room", "abc", With{then(259)}, "0, log-zero-hole 1-1, out-of-place 2-2, 259 after loss"},
+		{"no batch follows", "abc", With{Zero(1), nothingElse}, "0, log-zero-hole 1-1, 2 after loss"},
+	}.check(t, readWith(intact.Options{MayBeCompacted: true}))
+}
+
+// A caller may give a misfit another place, but has no use for a duplicate.
+func TestWhichBatchesAreMisfits(t *testing.T) {
+	rows{
+		{"a wrong offset", "abc", With{Shift(1, 77)}, "[77]"},
+		{"a duplicate", "abc", With{stored(0, 1, 1, 2)}, "[]"},
+	}.check(t, func(r replica) string {
+		var misfits []int64
+		r.read(intact.Options{OnMisfit: func(e *intact.Entry) { misfits = append(misfits, e.First) }})
+		return fmt.Sprint(misfits)
+	})
+}
+
+// The result has each log's base offset and that of the next segment, or "unnamed".
+func TestLogsOfSingleFiles(t *testing.T) {
+	c := Changed(t, "ab|c", Copy("0.log", "t-0/-0000000000000000005.log"))
+	for names, want := range map[string]string{
+		"2.log 0.log":                  "0 to 2, 2 to -1",
+		"0.log":                        "0 to -1",
+		"t-0/-0000000000000000005.log": "unnamed",
+		"0.index":                      "unnamed",
+	} {
+		var files []logdir.Entry
+		for name := range strings.FieldsSeq(names) {
+			target, err := c.Open().FS().Open(c.Path(name))
+			c.Must(err)
+			files = append(files, *target.File)
+		}
+		var got []string
+		for _, log := range intact.Logs(files, nil) {
+			got = append(got, Those(If(log.Named, fmt.Sprint(log.BaseOffset, " to ", log.NextBaseOffset)), If(!log.Named, "unnamed")))
+			if log.AllocatedBytes() != log.Entry().AllocatedBytes {
+				t.Errorf("%s has %d bytes", log.Path, log.AllocatedBytes())
+			}
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("%s: got %q, want %q", names, got, want)
+		}
+	}
+}
+
+func TestNilAndEmptyAreHarmless(t *testing.T) {
+	(*intact.Entry)(nil).Release()
+	if logs := intact.Logs(nil, new(logdir.Partition)); len(logs) > 0 {
+		t.Error(logs)
+	}
+}
+
+// The broker has appended again after a failed append, so the log goes back.
+func TestALogThatGoesBack(t *testing.T) {
+	again := func(offsets ...int64) (changes With) {
+		for _, offset := range offsets {
+			changes = append(changes, Append("0.log", batchtest.OneRecord(offset)))
+		}
+		return With{changes, nothingElse}
+	}
+	rows{
+		{"it replaces the last two", "abc", again(1, 2, 3), "0, overlap 1-1, overlap 2-2, 1, 2, 3"},
+		{"the earlier batches follow a gap", "a.cd", again(2, 3, 4), "0, overlap 2-2, overlap 3-3, 2, 3, 4"},
+		{"it only repeats batches", "abcd", With{stored(0, 1, 2, 1, 2, 3)}, "0, 1, 2, duplicate 1-1, duplicate 2-2, 3"},
+	}.check(t, readWith(intact.Options{LookAhead: true}))
+}
+
+// The header of a compressed v1 message has only its last offset.
+func TestTheOffsetsOfACompressedMessage(t *testing.T) {
+	messages := []batchtest.Message{batchtest.V1(0, 1, nil, nil), batchtest.V1(1, 1, nil, nil)}
+	wrapper := Write("0.log", batchtest.NewWrapper(1, batchtest.Snappy, batchtest.Compression{}, messages...).Append(nil))
+	rows{{"it has two records", "ab", With{wrapper, Empty("0.*index")}, "0-1"}}.check(t, func(r replica) string {
+		reader := intact.NewReader(r.Context(), r.logs, intact.Options{})
+		defer reader.Close()
+		e := drain(r, reader)[0]
+		return fmt.Sprint(e.First, "-", e.Last)
+	})
+}
+
+// Go panics if an iterator goes on after a break.
+func TestTheCallerCanStopReading(t *testing.T) {
+	rows{{"at the first batch", "ab", nil, "1"}}.check(t, func(r replica) string {
+		cursor := intact.NewCursor(intact.Read(r.Context(), r.logs, intact.Options{}))
+		defer cursor.Stop()
+		for range cursor.UpTo(1) {
+			break
+		}
+		return fmt.Sprint(cursor.Peek().First)
 	})
 }

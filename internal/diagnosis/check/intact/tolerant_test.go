@@ -100,3 +100,16 @@ func TestInterruptionDuringRetries(t *testing.T) {
 		t.Errorf("%d bytes are unreadable, want only the first sector", got)
 	}
 }
+
+// A read that begins in a bad sector still finds the end of the file.
+func TestTolerantReportsTheEndOfTheFile(t *testing.T) {
+	r := &tolerant{r: &disk{bytes.NewReader(make([]byte, sector+10)), map[int64]bool{0: true}}}
+	for _, from := range []int64{sector, 0} {
+		if n, err := r.ReadAt(make([]byte, 2*sector), from); int64(n) != sector+10-from || !errors.Is(err, io.EOF) {
+			t.Errorf("from %d: %d, %v", from, n, err)
+		}
+		if noted := r.first != nil; noted != (from == 0) {
+			t.Errorf("from %d, it has noted %v", from, r.first)
+		}
+	}
+}

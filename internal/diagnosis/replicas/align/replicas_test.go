@@ -145,6 +145,9 @@ func TestTheSameBatchAtTwoOffsets(t *testing.T) {
 		{"the majority confirms one", pictures{"1.3...7|<8", "1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "1.3...78 by majority"},
 		{"the majority has the later one", pictures{"1...5.7|<8", "1...5.7|<8", "1...5.7|<8"}, With{Shift(4, 2), Empty("0.*index")}, "1...5.78 by majority"},
 		{"the other has the batches in between", pictures{"1...5.7|<8", "15345.7|8"}, With{Shift(4, 2), Empty("0.*index")}, "1.345.78 by undamaged"},
+		{"a neighbour confirms the later one", pictures{"1....67|<8", "1....67|<8"}, With{Shift(5, 2), Empty("0.*index")}, "1....678 by undamaged"},
+		{"the same, on the other replica", pictures{"1....67|<8", "1....67|<8"}, With{On("1", Shift(5, 2), Empty("0.*index"))}, "1....678 by undamaged"},
+		{"one bit explains the difference", pictures{"1.3.....9|<8", "1.3.....9|<8"}, With{Shift(2, 6), Empty("0.*index")}, "1.....3.98 by order"},
 	}.check(t, merged)
 }
 
@@ -201,6 +204,12 @@ func TestLostBesideOtherFiles(t *testing.T) {
 		{"the other has a placeholder there", pictures{"1.|<3", "12"}, With{On("1", placeholder(1))}, "ok, ok"},
 		{"a batch is at two offsets", pictures{"1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "differs 4-4, differs 2-2"},
 		{"the majority has its offset", pictures{"1.3...7|<8", "1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "differs 4-4, ok, ok"},
+		{"the majority has another record", pictures{"x|<2", "a|<2", "a|<2"}, nil, "differs 0-0, ok, ok"},
+		{"the last replica has another record", pictures{"a|<2", "a|<2", "x|<2"}, nil, "ok, ok, differs 0-0"},
+		{"a pending swap replaces the gap", pictures{"1.|<3", "12|3"}, With{Copy("../1/t-0/0.log", "0.log.swap")}, "ok, ok"},
+		{"no retention applies, and no epoch is left", pictures{"1|2|<3", "1|2|3"}, With{KRaft(0, 1), TopicConfig("cleanup.policy", "compact"), Remove("0.*"), noEpochs}, "ok, ok"},
+		{"a replica has no log", pictures{"1|<2", "1|<2"}, With{Remove("t-0/*.log")}, "ok, ok"},
+		{"a log ends with a wrong offset", pictures{"12.|<", "123|4"}, With{Shift(1, 4097), Empty("0.*index")}, "ok, ok"},
 
 		{"the metadata shows that no third cleaner exists", pictures{"1|<.32|4", "1|232|4"}, onlyTwo, "lost 1-1, ok"},
 		{"the cleaner was interrupted", pictures{"1|<.32|4", "1|232|4"}, With{onlyTwo, Write("1.log.cleaned", "")}, "ok, ok"},
@@ -270,4 +279,83 @@ func TestWhichRecordsSurvive(t *testing.T) {
 		c.Must(err)
 		return fmt.Sprint(survivors)
 	})
+}
+
+// batchOf replaces the first log by one batch with the offsets 0 to 2, of which compaction has left some records.
+func batchOf(producer int64, offsets ...int32) Change {
+	batch := batchtest.NewBatch(0, 1000)
+	for _, offset := range offsets {
+		record := batchtest.KV(fmt.Sprint("key ", offset), "v")
+		record.OffsetDelta = offset
+		batch.Records = append(batch.Records, record)
+	}
+	batch.ProducerID, batch.LastOffsetDelta = producer, 2
+	return With{Write("0.log", batch.Encode()), Empty("0.*index")}
+}
+
+func TestVersionsOfOneBatch(t *testing.T) {
+	two := pictures{"abc|<d", "abc|<d"}
+	rows{
+		{"both have all records", two, With{batchOf(-1, 0, 1, 2), On("1", batchOf(-1, 0, 1, 2))}, "ok, ok"},
+		{"one lacks a value that nothing replaces", two, With{batchOf(-1, 0, 2), On("1", batchOf(-1, 0, 1, 2))}, "lost 0-2, ok"},
+		{"another producer has written the longer one", two, With{batchOf(-1, 0, 2), On("1", batchOf(7, 0, 1, 2))}, "differs 0-2, differs 0-2"},
+	}.check(t, differences)
+}
+
+// The result has the replicas that hold each batch of the merged log.
+func TestWhichReplicasHoldABatch(t *testing.T) {
+	rows{
+		{"a single replica", pictures{"ab"}, nil, "[0] [0]"},
+		{"one lags", pictures{"a", "ab"}, nil, "[0 1] [1]"},
+	}.check(t, func(c *Cluster, _ *store.Store, replicas []*logdir.Partition) string {
+		var p align.Partition
+		for _, r := range replicas { // as if the user had named the logs alone
+			p.Replicas = append(p.Replicas, align.Replica{Path: r.Path, Logs: intact.Logs(r.Logs(), nil)})
+		}
+		c.Must(p.Trace(c.Context()))
+		m := p.Merge(c.Context(), intact.Options{}, new(decisions))
+		defer m.Close()
+		var all []string
+		for e, err := m.Next(); e != nil || err != nil; e, err = m.Next() {
+			c.Must(err)
+			var holders []int
+			for i := range replicas {
+				if m.Holds(i) {
+					holders = append(holders, i)
+				}
+			}
+			all = append(all, fmt.Sprint(holders))
+		}
+		return strings.Join(all, " ")
+	})
+}
+
+// Compaction shrinks the offsets of a compressed v1 message to those of its remaining records.
+func TestVersionsOfACompressedMessage(t *testing.T) {
+	wrapper := func(offsets ...int64) Change {
+		var messages []batchtest.Message
+		for _, offset := range offsets {
+			messages = append(messages, batchtest.V1(offset, 1000, fmt.Append(nil, offset), []byte("v")))
+		}
+		return With{Write("0.log", batchtest.NewWrapper(1, batchtest.Snappy, batchtest.Compression{}, messages...).Append(nil)), Empty("0.*index")}
+	}
+	two := pictures{"abc|<d", "abc|<d"}
+	rows{
+		{"the first one lacks a record", two, With{wrapper(0, 2), On("1", wrapper(0, 1, 2))}, "lost 0-2, ok"},
+		{"the second one does", two, With{wrapper(0, 1, 2), On("1", wrapper(0, 2))}, "ok, lost 0-2"},
+		{"it lacks the first record", two, With{wrapper(1, 2), On("1", wrapper(0, 1, 2))}, "lost 0-2, ok"},
+	}.check(t, differences)
+}
+
+// The same records may be in other batches, for example after a repair.
+func TestOtherBatchBoundaries(t *testing.T) {
+	single := func(offset int64) []byte {
+		return batchtest.NewBatch(offset, 1000, batchtest.KV(fmt.Sprint("key ", offset), "v")).Encode()
+	}
+	singles := With{Write("0.log", slices.Concat(single(0), single(1), single(2))), Empty("0.*index")}
+	two := pictures{"abc|<d", "abc|<d"}
+	rows{
+		{"both have the same records", two, With{batchOf(-1, 0, 1, 2), On("1", singles)}, "ok, ok"},
+		{"one has a further record", two, With{batchOf(-1, 0, 2), On("1", singles)}, "differs 0-2, differs 0-2"},
+	}.check(t, differences)
 }

@@ -1,0 +1,240 @@
+package triage_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/diagnosis/store"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/segments/triage"
+)
+
+// report is a finding that no check has made, so that a row can have exactly those that its rule is about.
+type report struct {
+	code     finding.Code
+	severity finding.Severity
+	file     string
+	detail   finding.Detail
+}
+
+func fault(code finding.Code, file string) report {
+	return report{code: code, severity: finding.Error, file: file}
+}
+func warning(code finding.Code, file string) report {
+	return report{code: code, severity: finding.Warning, file: file}
+}
+func note(code finding.Code, file string) report {
+	return report{code: code, severity: finding.Info, file: file}
+}
+
+func (r report) with(detail finding.Detail) report {
+	r.detail = detail
+	return r
+}
+
+type reports = []report
+
+// reportedRows are about a broker that has crashed. Its t-0 has the logs 0.log and 2.log, with two batches each.
+type reportedRows []struct {
+	name     string
+	changes  With
+	findings reports
+	want     string
+}
+
+func (rows reportedRows) check(t *testing.T, ask func(*Cluster, advice.Step) string) {
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			c := Changed(t, "ab|cd", row.changes)
+			var all []*finding.Finding
+			for _, r := range row.findings {
+				f := at(c, r.code, r.severity, r.file)
+				f.Detail = r.detail
+				all = append(all, f)
+			}
+			if got := ask(c, triage.Next(c.Open(), all)); got != row.want {
+				t.Errorf("got %q, want %q", got, row.want)
+			}
+		})
+	}
+}
+
+// journal makes the log dir that of Graylog.
+var journal = With{Copied, Write(".lock", ""), RecoveryPoint(None), Rename("t-0", "messagejournal-0")}
+
+func TestTheStepForFindingsOfACopy(t *testing.T) {
+	metadata := With{Rename("t-0", MetadataDir), Copied, Given(MetadataDir)}
+	nameless := With{Rename("t-0", "../saved"), Given("../saved")}
+	reportedRows{
+		{"a node refuses a metadata record", metadata, reports{fault(finding.MetadataReference, MetadataLog)}, "status LOGDIR"},
+		{"it can't decode one", metadata, reports{fault(finding.RecordUndecodable, MetadataLog)}, "status LOGDIR"},
+		{"the metadata has a gap", metadata, reports{fault(finding.MetadataGap, MetadataLog)}, "status LOGDIR"},
+		{"salvage can't merge metadata logs", metadata, reports{fault(finding.RecordsMissing, MetadataLog)}, "explain records-missing"},
+		{"nor folders without a partition's name", nameless, reports{fault(finding.RecordsMissing, "../saved/0.log")}, "explain records-missing"},
+		{"zeros in a partition", With{copied}, reports{warning(finding.LogZeroTail, "2.log")}, "status 0/t-0"},
+		{"zeros in another folder", nameless, reports{warning(finding.LogZeroTail, "../saved/2.log")}, "explain log-zero-tail"},
+		{"another log than the lacking one is torn", With{copied}, reports{fault(finding.RecordsMissing, "0.log"), warning(finding.LogTornTail, "2.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"its only log waits for a swap", With{Remove("0.*"), Suffix(".swap", "2.log"), copied}, reports{fault(finding.RecordsMissing, "0.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"a name has no offset", With{Write("t-0/x.log", ""), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "mkdir -p OUT && mkdir OUT/t-0 && mv 0/t-0/x.log OUT/t-0"},
+		{"that file has batches", With{Copy("0.log", "t-0/x.log"), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
+		{"it is read-only", With{Write("t-0/x.log", ""), copied, readOnly}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
+		{"it is no part of a segment", With{Write("t-0/x.txt", ""), copied}, reports{fault(finding.FileName, "t-0/x.txt")}, "explain file-name"},
+		{"the name has an offset", With{copied}, reports{fault(finding.FileName, "0.index")}, "explain file-name"},
+		{"a file wasn't read", With{copied}, reports{warning(finding.FileUnread, "0.log")}, "sanity-check 0/t-0/0.log"},
+	}.check(t, gist)
+}
+
+func TestTheStepForFindingsOfALogDir(t *testing.T) {
+	chosen := With{Stopped, Has("u-0", "a"), topic("t")}
+	reportedRows{
+		{"a chosen partition is damaged", chosen, reports{fault(finding.BatchCRCMismatch, "0.log")}, "repair --topic t 0"},
+		{"a checkpoint is damaged", chosen, reports{fault(finding.CheckpointMalformed, HighWatermarks)}, "repair 0"},
+		{"a running Graylog has a repair plan", With{journal, Running}, reports{fault(finding.BatchCRCMismatch, "messagejournal-0/0.log")}, "repair 0"},
+		{"Graylog isn't trusted to recover", With{journal}, reports{fault(finding.SnapshotCRCMismatch, "messagejournal-0/4.snapshot")}, "repair 0"},
+		{"startup deletes the newest snapshot", nil, reports{fault(finding.SnapshotCRCMismatch, "4.snapshot")}, "status 0"},
+		{"it loads no stray", With{Suffix(Stray, "t-0")}, reports{fault(finding.SnapshotCRCMismatch, "t-0"+Stray+"/4.snapshot")}, "repair 0"},
+		{"a log dir outside a log dir", With{On("x/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, reports{fault(finding.IOError, "t-0")}, "fix the cause"},
+	}.check(t, gist)
+}
+
+func TestWhenASegmentIsToBeRenamed(t *testing.T) {
+	shortName := Do(func(c *Cluster) { c.Must(os.Rename(c.Path("2.log"), filepath.Join(c.Path("t-0"), "2.log"))) })
+	misnamed := warning(finding.FileName, "0.log")
+	atRisk := finding.Detail{RecordsAtRisk: true}
+	reportedRows{
+		{"its name lacks the zeros", With{shortName}, reports{misnamed.with(atRisk)}, "rename the segment"},
+		{"no records are at risk", With{shortName}, reports{misnamed}, ""},
+		{"it is read-only", With{shortName, readOnly}, reports{misnamed.with(atRisk)}, ""},
+		{"all names are right", nil, reports{misnamed.with(atRisk)}, ""},
+	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "rename the segment") })
+}
+
+func TestWhichFindingsARebuildTakesAlong(t *testing.T) {
+	wrong := fault(finding.IndexSize, "0.index")
+	txn := fault(finding.TxnIndexMismatch, "0.txnindex")
+	reportedRows{
+		{"a missing index", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0"},
+		{"only that one", With{Stopped}, reports{warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0/2.log"},
+		{"not one in the baseline", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log").with(finding.Detail{Baseline: true})}, rebuildInPlace + "0/t-0/0.log"},
+		{"not one in a copy", With{Stopped, Copy("t-0", "../x/u-0")}, reports{wrong, warning(finding.IndexMissing, "../x/u-0/2.log")}, rebuildInPlace + "0/t-0/0.log"},
+		{"an index without its log", With{Stopped, Remove("0.log")}, reports{wrong}, rebuildInPlace + "0/t-0"},
+		{"a misleading snapshot", With{Stopped}, reports{txn, warning(finding.SnapshotMismatch, "2.snapshot")}, "rebuild-index --kinds snapshot --in-place 0/t-0"},
+		{"one of another partition", With{Stopped, Has("u-0", "a")}, reports{txn, warning(finding.SnapshotMismatch, "u-0/1.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
+		{"a sparse index", With{Stopped}, reports{note(finding.IndexSparse, "0.index")}, "rebuild-index --in-place 0/t-0"},
+	}.check(t, gist)
+}
+
+func TestWhatAStepSaysAboutStartup(t *testing.T) {
+	unflushed := RecoveryPoint(0)
+	zeros := warning(finding.LogZeroTail, "2.log")
+	snapshot := fault(finding.SnapshotCRCMismatch, "4.snapshot")
+	reportedRows{
+		{"zeros may hide batches", With{unflushed}, reports{zeros.with(finding.Detail{MayHideBatches: true})}, "cuts off"},
+		{"they are unused space", With{unflushed}, reports{zeros}, "repairs"},
+		{"a deleted partition has records", nil, reports{snapshot, warning(finding.PartitionDelete, "t-0")}, "repairs, removes deleted"},
+		{"it is only left from a move", nil, reports{snapshot, note(finding.PartitionDelete, "t-0")}, "repairs"},
+		{"the broker is already running", With{Running}, reports{snapshot}, "is running"},
+		{"Graylog owns the log", With{journal}, reports{fault(finding.BatchCRCMismatch, "messagejournal-0/0.log")}, "start Graylog"},
+		{"it must be stopped for a rebuild", With{journal}, reports{fault(finding.IndexSize, "messagejournal-0/0.index")}, "stop the broker"},
+		{"a configuration shows that a broker has the copy", With{copied, Config("", "x")}, reports{fault(finding.IndexSize, "0.index")}, "stop the broker"},
+	}.check(t, func(_ *Cluster, step advice.Step) string {
+		return Phrases(wording(step), "cuts off", "repairs", "removes deleted", "is running", "start Graylog", "stop the broker")
+	})
+}
+
+func TestWhichIndexesStartupWouldRebuild(t *testing.T) {
+	Rows{
+		{"after a crash", "ab|c", With{RecoveryPoint(0)}, "true"},
+		{"the segment was flushed", "ab|c", nil, "false"},
+		{"it has no .index", "ab|c", With{Remove("0.index")}, "true"},
+		{"there is no such segment", "~~c", With{Stopped, Remove("2.index")}, "false"},
+	}.Check(t, func(c *Cluster) string {
+		s := c.Open()
+		if triage.NoteIfStartupRebuilds(s, advice.Step{}, nil).Why != "" {
+			c.Error("it has a note without any index")
+		}
+		return fmt.Sprint(triage.NoteIfStartupRebuilds(s, advice.Step{}, []string{c.Path("0.timeindex")}).Why != "")
+	})
+}
+
+// The run has opened no file.
+func TestTheStepForWhatWasLeftOut(t *testing.T) {
+	indexes := Do(func(c *Cluster) { c.Options.Scope = store.Scope{Indexes: store.IndexesChecked, Selects: true} })
+	Rows{
+		{"a log lacks its index", "ab", With{indexes, Remove("0.index")}, rebuildInPlace + "0/t-0"},
+		{"it is in an archive", "ab", With{indexes, Remove("0.index"), Archived}, ""},
+		{"a broker's partition has no segment", "ab", With{indexes, Remove("0.*")}, "status 0"},
+		{"a copy has none", "ab", With{indexes, Remove("0.*"), copied}, "put the missing"},
+		{"a broker may have deleted a log", "ab|c", With{indexes, Remove("2.log")}, ""},
+		{"a copy lacks that log", "ab|c", With{indexes, Remove("2.log"), copied}, "put the missing"},
+		{"it lacks its first log", "ab|c", With{indexes, Remove("0.log"), copied}, "put the missing"},
+		{"the user has left a segment out", "ab|c", With{indexes, newest, copied}, ""},
+	}.Check(t, func(c *Cluster) string {
+		s := c.Open()
+		return gist(c, triage.ForLeftOut(s, s.Coverage()))
+	})
+}
+
+// The result stands for t-0 in a suggested command.
+func TestWhichPathsStandForAPartition(t *testing.T) {
+	Rows{
+		{"one of its logs was named", "ab|c", With{Given("0.log")}, "[0/t-0/0.log]"},
+		{"an index stands for its log", "ab|c", With{Given("0.index")}, "[0/t-0/0.log]"},
+		{"that log is missing", "ab|c", With{Remove("0.log"), Given("0.index")}, "[0/t-0]"},
+		{"a snapshot stands for none", "ab|c", With{Given("2.snapshot")}, "[0/t-0]"},
+		{"all its logs were named", "ab|c", With{Given("0.log", "2.log")}, "[0/t-0]"},
+		{"a swap is pending", "ab|c", With{Copy("2.log", "2.log.swap"), Given("0.log")}, "[0/t-0]"},
+		{"the log dir was named too", "ab|c", With{Given("0.log", "."), repeats}, "[0/t-0]"},
+		{"the partition was named too", "ab|c", With{Given("t-0", "0.log"), repeats}, "[0/t-0]"},
+		{"another partition was named too", "ab|c", With{Has("u-0", "a"), Given("0.log", "u-0")}, "[0/t-0/0.log]"},
+	}.Check(t, func(c *Cluster) string {
+		return c.Short(fmt.Sprint(triage.SelectedPaths(c.Open(), []string{c.Path("t-0")})))
+	})
+}
+
+var repeats = Do(func(c *Cluster) { c.Options.Repeats = true })
+
+// Another disk or replica may change what status advises about a partition.
+func TestWhatACommandAboutPartitionsNames(t *testing.T) {
+	second := Broker(1, "a")
+	for _, row := range []struct {
+		name       string
+		changes    With
+		partitions []string
+		want       string
+	}{
+		{"one log dir", nil, []string{"t-0"}, "status 0/t-0"},
+		{"two log dirs", With{second}, []string{"t-0", "../1/t-0"}, "status --partition t-0 0 1"},
+		{"a stray", With{second, Suffix(Stray, "t-0")}, []string{"t-0" + Stray}, "status 0/t-0" + Stray},
+		{"a folder without a partition's name", With{second, Copy("t-0", "saved")}, []string{"saved"}, "status 0/saved"},
+		{"a log dir that wasn't given", With{second, Broker(2, "a"), Withheld}, []string{"t-0"}, "status 0/t-0"},
+		{"a path that doesn't exist", With{second}, []string{"../x/y/t-0"}, "status x/y/t-0"},
+	} {
+		c := Changed(t, "a", row.changes)
+		var paths []string
+		for _, name := range row.partitions {
+			paths = append(paths, c.Path(name))
+		}
+		if got := gist(c, advice.Do("", triage.AboutPartitions(c.Open(), advice.Kafsck("status"), paths...))); got != row.want {
+			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+// The index has an entry for each batch, which suggests another interval than the default.
+func TestWhenARebuildNeedsTheIntervalAsAFlag(t *testing.T) {
+	const dense = "abcdefghijklmnop"
+	Rows{
+		{"it finds the interval in the partition", dense, nil, "false"},
+		{"only another partition shows it", "a", With{Has("t-1", dense)}, "true"},
+		{"server.properties has another one", dense, With{Config("log.index.interval.bytes=8000", "0")}, "true"},
+		{"nothing contradicts the default", "a", nil, "false"},
+	}.Check(t, func(c *Cluster) string {
+		return fmt.Sprint(strings.Contains(triage.RebuildIndex(c.Open(), c.Path("t-0")).Line(), "--interval"))
+	})
+}
