@@ -93,7 +93,8 @@ func logsInsteadOfPartition(s *store.Store, named []*logdir.Entry) (logs []strin
 
 // isNamedByDirectory reports whether a partition is selected by its own directory, or by that of its log dir.
 func isNamedByDirectory(s *store.Store, p *logdir.Partition) bool {
-	return isChosenInLogDir(s, p) || slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.File == nil && t.Partition == p })
+	isItsDirectory := func(t *logdir.Target) bool { return filepath.Clean(t.Path) == filepath.Clean(p.Path) }
+	return isChosenInLogDir(s, p) || slices.ContainsFunc(s.Targets(), isItsDirectory)
 }
 
 // isChosenInLogDir reports whether the user has named the log dir of a partition, with flags that include it. p may be nil.
