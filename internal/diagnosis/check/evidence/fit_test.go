@@ -163,7 +163,7 @@ func TestMistakesInLogDirs(t *testing.T) {
 		{"it leaves out the second disk", "a", With{secondDisk(neighbor), Config(withZooKeeper, "0")}, "b: " + wrong},
 		{"it leaves out an empty disk", "a", With{secondDisk(), Config(withZooKeeper, "0")}, ""},
 		{"it leaves out a copy", "a", With{secondDisk(Copy("../0/t-0", "t-0")), Config(withZooKeeper, "0")}, ""},
-		{"that copy waits for its deletion", "a", With{secondDisk(Mkdir("u-0" + Deleting)), Config(withZooKeeper, "0")}, ""},
+		{"a deleted partition makes no copy", "a", With{secondDisk(neighbor, Mkdir("t-0"+Deleting)), Config(withZooKeeper, "0")}, "b: " + wrong},
 
 		{"a subdirectory has a meta.properties", "a", With{inner("data")}, wrong},
 		{"a subdirectory has checkpoints", "a", With{Has("u-0", "a"), Mkdir("data"), Rename("u-0", "data/u-0"), Copy(HighWatermarks, "data/"+HighWatermarks)}, wrong},

@@ -356,6 +356,6 @@ func TestOtherBatchBoundaries(t *testing.T) {
 	two := pictures{"abc|<d", "abc|<d"}
 	rows{
 		{"both have the same records", two, With{batchOf(-1, 0, 1, 2), On("1", singles)}, "ok, ok"},
-		{"one has a further record", two, With{batchOf(-1, 0, 2), On("1", singles)}, "differs 0-2, differs 0-2"},
+		{"one has a further record", two, With{batchOf(-1, 1, 2), On("1", singles)}, "differs 0-2, differs 0-2"},
 	}.check(t, differences)
 }
