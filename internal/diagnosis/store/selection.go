@@ -60,14 +60,15 @@ func (s *Store) applySelection() error {
 }
 
 func (s *Store) nothingMatches(noun, flags string) error {
-	paths := s.searched
-	if len(s.givenPaths) == 0 {
+	paths := s.givenPaths
+	if len(paths) == 0 {
 		paths = s.ConfiguredDirs()
 	}
+	first := shownPath(paths[0])
 	if len(paths) == 1 {
-		return fmt.Errorf("%s: no %s in it matches %s", paths[0], noun, flags)
+		return fmt.Errorf("%s: no %s in it matches %s", first, noun, flags)
 	}
-	return fmt.Errorf("%s and %s: no %s in them matches %s", paths[0], text.Count(len(paths)-1, "other path"), noun, flags)
+	return fmt.Errorf("%s and %s: no %s in them matches %s", first, text.Count(len(paths)-1, "other path"), noun, flags)
 }
 
 func (s *Store) keepOnly(isChosen func(*logdir.Target) bool) {

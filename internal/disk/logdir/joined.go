@@ -33,38 +33,34 @@ func (e *Entry) hasSegmentName() bool {
 
 // joinedListing returns the partition that the named files of a directory form, or nil if none of them is a compressed log.
 // The directory's plain files may be newer than those, so they only belong to it if one of its plain logs is named too. It
-// also returns nil if two logs have the same name, because they are then versions from different times.
+// also returns nil if two named logs have the same base offset, because they are then versions from different times.
 func joinedListing(dir string, named []*Entry) *Partition {
 	var files []Entry
-	var plain *Partition
-	pathOf := map[string]string{}
+	var plain *Entry
+	pathOfLog := map[int64]string{}
 	for _, e := range named {
-		switch path := filepath.Clean(e.Path); {
-		case e.ParsedName.Kind != KindLog, pathOf[e.Name] == path: // the user may name a file twice
-		case !e.IsPacked():
-			plain = e.Partition()
-		case pathOf[e.Name] != "":
+		base, path := e.ParsedName.BaseOffset, filepath.Clean(e.Path)
+		switch {
+		case e.ParsedName.Kind != KindLog, pathOfLog[base] == path: // the user may name a file twice
+			continue
+		case pathOfLog[base] != "":
 			return nil
+		case e.IsPacked():
+			files = append(files, e.withUnpackedSiblings()...)
 		default:
-			for _, file := range e.withUnpackedSiblings() {
-				files = append(files, file)
-				pathOf[file.Name] = filepath.Clean(file.Path)
-			}
+			plain = e
 		}
+		pathOfLog[base] = path
 	}
 	if files == nil {
 		return nil
 	}
 	if plain != nil {
-		for _, e := range plain.Files() {
-			if pathOf[e.Name] == "" {
-				files = append(files, e)
-			} else if e.ParsedName.Kind == KindLog {
-				return nil
-			}
-		}
+		files = append(files, plain.Partition().Files()...)
 	}
-	slices.SortFunc(files, byName)
+	// Of two files with one name, the compressed one stays, because the user has named it.
+	slices.SortStableFunc(files, byName)
+	files = slices.CompactFunc(files, func(a, b Entry) bool { return a.Name == b.Name })
 	return newPartition(dir, listing{fs: named[0].FS(), files: files})
 }
 
