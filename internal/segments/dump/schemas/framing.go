@@ -11,7 +11,8 @@ import (
 //
 //  1. What the user, a header or the topic's subject says comes first.
 //  2. Data that fits its schema in only one way is read that way.
-//  3. Data that fits in both ways is framed if another record of its log only fits with the same frame, and none is plain.
+//  3. Data that fits in both ways is framed if no record of its log is plain, and another one only fits with the same frame,
+//     or the subject has its id.
 //  4. It is plain if no record of its log needs a frame, and it lies between plain ones or its id would be unusually high.
 //  5. Data that fits no known schema, and has no decoder class, is framed if it begins like a frame, as do the first, the last
 //     or three successive records of its log.
