@@ -9,6 +9,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/kafsck/kafsck/internal/base/outcome"
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
@@ -342,10 +343,12 @@ func TestWhatTheRulesHide(t *testing.T) {
 	}
 }
 
+// The copy has an index without its log, which fails a run as unchecked unless the user ignores that finding.
 func TestIgnoringAnOrphanAcceptsTheMissingLog(t *testing.T) {
 	for code, fails := range map[finding.Code]bool{finding.FileOrphan: false, finding.LogGarbage: true} {
-		_, _, result := check(Changed(t, "|a", Write("7.index", ""), copied), triage.Rules{FailOn: finding.Error, Ignore: []finding.Code{code}})
-		if got := result.Outcome() != 0; got != fails {
+		c := Changed(t, "|a", Write("7.index", ""), copied)
+		_, _, result := check(c, triage.Rules{FailOn: finding.Error, Ignore: []finding.Code{code}})
+		if got := result.Outcome() != outcome.Fine; got != fails {
 			t.Errorf("ignoring %s: the run fails: %t", code, got)
 		}
 	}

@@ -76,6 +76,7 @@ func TestWhichDirectoriesBecomeStrays(t *testing.T) {
 }
 
 // Broker 0 has t-0 and u-0. A snapshot of another node, which has no records of changes, doesn't assign t-0 to it.
+// t-0 is retired if the cluster has deleted or moved it, and a stray if that can't be so. "on" maps topics to their brokers.
 func TestRetiredOrLost(t *testing.T) {
 	type on = map[string]int32
 	own := func(topics on) Change { return With{Formatted, neighbor, MetadataSnapshot(10, topics)} }
