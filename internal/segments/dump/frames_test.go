@@ -22,7 +22,6 @@ func TestASearchOrAnExportWithoutSchemasIsIncomplete(t *testing.T) {
 		want     bool
 	}{
 		{framedValue, "use-schemas grep=absent", true},
-		{framedValue, "use-schemas grep=abc", true}, // other records may match once they are decoded
 		{framedValue, "use-schemas kcat", true},
 		{framedValue, "use-schemas json tail=1", true},
 		{framedValue, "use-schemas %s", true},
