@@ -24,3 +24,17 @@ func TestWrappedCommandsCanBePasted(t *testing.T) {
 		}
 	}
 }
+
+func TestFurtherChoicesFollowTheNextStepWithLetters(t *testing.T) {
+	step := advice.Do("mount the disk").Or(advice.Change("restore it", advice.Run("b")), advice.Change("give up", advice.Run("c")))
+	step.Why, step.About = "a disk is missing", []string{"t-0", "t-1"}
+	const want = `A disk is missing. For t-0 and t-1, take the first choice that applies, while the broker is stopped:
+next: (A) mount the disk
+(B) Restore it:
+  b
+(C) Give up:
+  c`
+	if got := strings.Join(New(io.Discard, io.Discard, Options{}).NextLines(step), "\n"); got != want {
+		t.Error(got)
+	}
+}

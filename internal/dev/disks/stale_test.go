@@ -72,7 +72,7 @@ func TestADrainedBrokerGetsNothingBack(t *testing.T) {
 
 func TestWithZooKeeperALossComesWithAReminderOfOtherDisks(t *testing.T) {
 	_, o := withEmptiedDisk(t, "0\n2\nleft 0 70\nleft 1 70\n")
-	if output, _ := o.kafsck("status emptied"); strings.Count(output, "If the broker has more log dirs") != 1 {
+	if output, _ := o.kafsck("status emptied"); strings.Count(output, "no other brokers or log dirs") != 1 {
 		t.Error(output)
 	}
 }

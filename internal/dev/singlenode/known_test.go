@@ -202,11 +202,10 @@ func TestAQuickCheckAsksAboutATransactionAtALoss(t *testing.T) {
 	n.cut(n.newest(outLog(3)), commits[len(commits)-1].position)
 	n.remove(strings.TrimSuffix(n.newest(outLog(3)), "log") + "txnindex")
 	n.remove(filepath.Join(n.dir, statesLog(3)))
-	var full, quick answer
-	n.summary(&full, "status", "--full", "--topic", "out", n.dir)
-	n.summary(&quick, "status", "--quick", "--topic", "out", n.dir)
-	if got := strings.Replace(quick.change(), " --quick", "", 1); got != full.change() || !strings.Contains(got, " out-3:") {
-		t.Errorf("a quick check advises %q, and a full one %q", got, full.change())
+	for _, depth := range []string{"--full", "--quick"} {
+		if screen := n.run("status", depth, "--topic", "out", n.dir); !strings.Contains(screen, "decide how a transaction ended") {
+			t.Errorf("with %s:\n%s", depth, screen)
+		}
 	}
 }
 

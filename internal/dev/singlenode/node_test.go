@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -134,17 +135,31 @@ func (a answer) change() string {
 	return ""
 }
 
+var abortCommand = regexp.MustCompile(`kafsck repair --apply .*--abort .*`)
+
+// abortInPlan returns the command of the plan that aborts the transactions for which status suggests no outcome, or "".
+func (n *node) abortInPlan() string {
+	plan := n.run("repair", "--config", n.config)
+	if _, forAll, found := strings.Cut(plan, "all at once: "); found {
+		plan = forAll
+	}
+	return abortCommand.FindString(plan)
+}
+
 // mostCommands allows for the metadata, the losses, the transactions that those have abandoned, and the indexes.
 const mostCommands = 6
 
 // followAdvice runs the suggested commands until status says yes, and returns that answer. It takes the suggested outcome
-// for each transaction about which kafsck asks.
+// for each transaction about which kafsck asks, or else the abort.
 func (n *node) followAdvice() answer {
 	n.Helper()
 	var done []string
 	for {
 		a := n.status()
 		command := a.change()
+		if command == "" && a.Start != "yes" {
+			command = n.abortInPlan()
+		}
 		switch {
 		case a.Start == "yes":
 			return a

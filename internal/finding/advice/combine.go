@@ -55,9 +55,10 @@ func splitRepeatable(c Command) repeating {
 	case begins("mv") && c[len(c)-1] == Out:
 		return repeating{before: c[:1], arguments: each(c[1 : len(c)-1]), after: c[len(c)-1:]}
 	case begins("kafsck"):
-		for i := len(c) - 2; i > 0; i-- {
-			if c[i] == Literal("--accept-loss") {
-				return repeating{before: c[:i], arguments: []Command{c[i : i+2]}, after: c[i+2:]}
+		for last, word := range slices.Backward(c) {
+			if word.givesUp.Kind == OfMissingRecords {
+				first := slices.IndexFunc(c, func(other Word) bool { return other.givesUp == word.givesUp })
+				return repeating{before: c[:first], arguments: []Command{c[first : last+1]}, after: c[last+1:]}
 			}
 		}
 	}

@@ -15,10 +15,6 @@ func TestCombine(t *testing.T) {
 			[]string{"mkdir -p F/1 F/2; scp -rp 1:a F/1; scp -rp 2:a F/2; kafsck repair d", "mkdir -p F/2 F/3; scp -rp 2:b F/2; scp -rp 3:b F/3; kafsck repair d"},
 			"mkdir -p F/1 F/2 F/3; scp -rp 1:a F/1; scp -rp 2:b 2:a F/2; scp -rp 3:b F/3; kafsck repair d",
 		},
-		"answers keep the paths last, and an earlier answer": {
-			[]string{"kafsck repair --accept-loss x --accept-loss a d", "kafsck repair --accept-loss x --accept-loss b d"},
-			"kafsck repair --accept-loss x --accept-loss a --accept-loss b d",
-		},
 		"other commands stay apart": {[]string{"elect a; describe", "elect b; describe"}, "elect a; elect b; describe"},
 	} {
 		parse := func(lines string) (commands []Command) {

@@ -1,7 +1,7 @@
 // Package advice describes what an operator should do next. Other packages return steps whose commands are
 // lists of words, and only the printer quotes those words for a shell.
 //
-// Begin with step.go, which defines a [Step].
+// Begin with step.go, which defines a [Step]. loss.go says what a step gives up, and has the [Gate] that every such step must pass.
 //
 // # Commands that write
 //

@@ -45,6 +45,7 @@ func (c Command) splitAtFlags() (parts []Command) {
 // are compared in their absolute form. The placeholder OUT also matches the path ./OUT, because the operator may have
 // pasted an earlier command without replacing it.
 func sameArgument(added, present Word) bool {
+	added.givesUp, present.givesUp = Loss{}, Loss{}
 	if added == present {
 		return true
 	}

@@ -41,6 +41,14 @@ func (q *Question) FirstCase() Step {
 	return Do(instruction, slices.Concat(q.Ask.Commands, q.Then.Commands)...)
 }
 
+// NextSteps returns the parts of the FirstCase for a [Gate]. q may be nil.
+func (q *Question) NextSteps() []*Step {
+	if q == nil {
+		return nil
+	}
+	return []*Step{&q.Ask, &q.Then}
+}
+
 // OtherCases returns the alternatives to Ask. The one that gives up records comes last.
 func (q *Question) OtherCases() []Step {
 	if q.OnlyBroker.IsZero() {

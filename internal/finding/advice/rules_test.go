@@ -33,11 +33,7 @@ func TestAReminderIsAddedOnce(t *testing.T) {
 	}
 }
 
-func TestFlagsGiveTheirValuesBack(t *testing.T) {
-	command := Run().Flag("--group", "a").Flag("--topic", "b").Flag("--group", "-c")
-	if got := command.ValuesOf("--group"); !slices.Equal(got, []string{"a", "-c"}) {
-		t.Errorf("got %q", got)
-	}
+func TestOnlyAFlagWithAValueIsRemoved(t *testing.T) {
 	if got := Run("--group").WithoutFlag("--group").Line(); got != "--group" {
 		t.Errorf("a flag without a value becomes %q", got)
 	}
@@ -88,5 +84,12 @@ func TestGivingUpIsTheLastCaseOfAQuestion(t *testing.T) {
 	question.OnlyBroker = Step{Instruction: "give up"}
 	if cases := question.OtherCases(); len(cases) != 2 || cases[1].Instruction != "give up" {
 		t.Errorf("for what may be the only broker: %+v", cases)
+	}
+}
+
+func TestTheOtherHostExpandsAPattern(t *testing.T) {
+	scp := FetchDirs(RemoteDirs{Host: "HOST", Paths: []string{"a*b/t-*"}})[1]
+	if got := scp[2].text; got != `HOST:a\*b/t-*` {
+		t.Errorf("scp gets %s", got)
 	}
 }

@@ -3,6 +3,7 @@ package advice
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding/advice/shell"
 )
@@ -47,7 +48,8 @@ const fetched = "FETCHED"
 
 // RemoteDirs are directories on one host.
 type RemoteDirs struct {
-	Host  string
+	Host string
+	// Paths may end in "*", which the host expands.
 	Paths []string
 	// Into is the subdirectory of FETCHED for the copies, or "" for FETCHED itself.
 	Into string
@@ -65,7 +67,12 @@ func FetchDirs(all ...RemoteDirs) []Command {
 		}
 		scp := Run("scp", "-rp")
 		for _, dir := range dirs.Paths {
-			scp = scp.With(remote(dirs.Host, dir))
+			prefix, isPattern := strings.CutSuffix(dir, "*")
+			source := remote(dirs.Host, prefix)
+			if isPattern {
+				source.text += "*"
+			}
+			scp = scp.With(source)
 		}
 		copies = append(copies, scp.Args(to))
 	}

@@ -33,6 +33,11 @@ type Step struct {
 	// More are alternatives, and commands that show more. They are printed below the step, and
 	// are no part of its Line.
 	More []Step
+	// IsChoice is set on an alternative in More that only applies if the step itself doesn't. The output marks such choices
+	// with letters, as it does with the Safer ones.
+	IsChoice bool
+	// About are the partitions that the step and its choices deal with, if its words don't name them.
+	About []string
 	// IsUsualCase is set on an alternative in More that applies to most operators, so that it is printed first.
 	IsUsualCase bool
 	// IsReminder is set on a step in More that only says to check again, such as the step that WithRecheck adds. It is printed last.
@@ -58,6 +63,8 @@ type Word struct {
 	text   string // is quoted for the shell if necessary
 	isPath bool
 	syntax string // is appended without quotes: a shell operator, a wildcard or a placeholder
+	// givesUp is the zero Loss, except in the words that loss.go makes.
+	givesUp Loss
 }
 
 // Out stands for a new directory that the operator chooses.
@@ -136,16 +143,9 @@ func (c Command) Flag(name, value string) Command {
 	return c.Args(name, value)
 }
 
-// ValuesOf returns the values that Flag has added for a name.
-func (c Command) ValuesOf(name string) (values []string) {
-	for i, word := range c {
-		if i > 0 && c[i-1] == Literal(name) {
-			values = append(values, word.text)
-		} else if value, isJoined := strings.CutPrefix(word.text, name+"="); isJoined {
-			values = append(values, value)
-		}
-	}
-	return values
+// HasFlag reports whether one of the commands of a step has a flag.
+func (s Step) HasFlag(name string) bool {
+	return slices.ContainsFunc(s.Commands, func(c Command) bool { return slices.Contains(c, Literal(name)) })
 }
 
 // Quoted returns the words as a shell needs them. A path at or below one of the given
@@ -195,6 +195,16 @@ func (s Step) IsZero() bool { return s.Instruction == "" && len(s.Commands) == 0
 // Then returns the step with the commands of another one after its own.
 func (s Step) Then(next Step) Step {
 	s.Commands = slices.Concat(s.Commands, next.Commands)
+	return s
+}
+
+// Or returns the step with further choices, the safest first.
+func (s Step) Or(choices ...Step) Step {
+	s.More = slices.Clip(s.More)
+	for _, choice := range choices {
+		choice.IsChoice = true
+		s.More = append(s.More, choice)
+	}
 	return s
 }
 

@@ -125,7 +125,8 @@ type OpenTransaction struct {
 // Abort returns the step that aborts a transaction. Brokers before 3.0 can't look up the
 // producer by the first offset.
 func (t Tools) Abort(reason string, open OpenTransaction) Step {
-	command := t.viaBroker("kafka-transactions.sh").Args("abort").Flag("--topic", open.Topic).Flag("--partition", text.Int(open.Partition))
+	abort := Command{Literal("abort")}.givingUp(Loss{ByAbort, fmt.Sprintf("%s-%d", open.Topic, open.Partition), open.FirstOffset})
+	command := t.viaBroker("kafka-transactions.sh").With(abort...).Flag("--topic", open.Topic).Flag("--partition", text.Int(open.Partition))
 	if !t.mayBeBefore(3, 0) {
 		return Do(reason, command.Flag("--start-offset", text.Int(open.FirstOffset)))
 	}

@@ -40,7 +40,7 @@ func TestTheAdviceForAnOpenTransaction(t *testing.T) {
 	}{
 		"the coordinator will end it":                 {open: Transaction{Coordinator: inCharge}, first: `let the producer "job" finish`},
 		"the coordinator is unknown":                  {first: "find-hanging", abortsLater: "minutes), abort"},
-		"its log is on another broker":                {open: Transaction{unread: survey.UnreadCopies{Brokers: []int32{2}}}, first: "find-hanging", abortsLater: "from broker 2"},
+		"its log is on another broker":                {open: Transaction{unread: survey.UnreadCopies{Brokers: []int32{2}}}, first: "find-hanging", abortsLater: "on broker 2"},
 		"the coordinator has moved on":                {open: Transaction{Coordinator: new(Coordinator)}, first: "find-hanging", abortsLater: "minutes), abort"},
 		"the coordinator is behind":                   {open: Transaction{Coordinator: &Coordinator{isBehind: true}}, first: "find-hanging", abortsLater: "is locked out, abort"},
 		"it was aborted, and the next one is pending": {open: Transaction{Decided: new(Aborted), Coordinator: inCharge}, first: "as its coordinator did"},

@@ -200,3 +200,27 @@ func TestCopiesWithoutAnOutcomeAreNotAskedForAgain(t *testing.T) {
 		t.Errorf("%+v", later)
 	}
 }
+
+// withZooKeeper takes away all that shows the replicas of a partition, and returns its path.
+func withZooKeeper(t *testing.T, partition string) string {
+	logDir := filepath.Dir(partition)
+	moveInto(t, t.TempDir(), filepath.Join(logDir, "__cluster_metadata-0"))
+	if err := os.WriteFile(filepath.Join(logDir, "meta.properties"), []byte("version=0\nbroker.id=1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return partition
+}
+
+func TestAHangingCommitHasAWayOutWithoutOtherBrokers(t *testing.T) {
+	for want, omitsPartition := range map[string]bool{"kafsck repair --commit pay-0:0 ": false, " abort --topic pay ": true} {
+		broker := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 1)}, clean: true, omitsPartition: omitsPartition}
+		step := reportOn(t, withZooKeeper(t, broker.write(t))).NextStep(false)
+		alone := step.More[slices.IndexFunc(step.More, func(s advice.Step) bool { return s.IsChoice })]
+		if step.Line() != "" || !strings.HasPrefix(alone.Why+alone.Instruction, "if there are no other brokers") {
+			t.Errorf("a command has no condition: %+v", step)
+		}
+		if !slices.ContainsFunc(step.More, func(s advice.Step) bool { return strings.Contains(s.Line(), want) }) {
+			t.Errorf("no %q in %+v", want, step)
+		}
+	}
+}

@@ -59,6 +59,8 @@ type Transaction struct {
 	unread survey.UnreadCopies
 	// nameInRepair is set if kafsck repair writes a marker once --commit or --abort names the transaction.
 	nameInRepair *decision.TransactionID
+	// nameIfOnlyBroker is set instead if that repair is only right without other brokers, and no file shows whether there are any.
+	nameIfOnlyBroker *decision.TransactionID
 }
 
 // Ghost is a transaction that the broker considers open because of a producer

@@ -61,8 +61,7 @@ func (s *Report) reportAbandonedByCoordinator(ctx context.Context, r *Replica) {
 		return
 	}
 	abandoned, pending := s.findAbandoned(ctx, r, func(t *Unfinished, stored storedState) bool {
-		isAskedFor := s.options.HasOutcome != nil && s.options.HasOutcome(r.Name, t.FirstOffset)
-		needsMarker := t.canGetMarker(stored.State) && (isAskedFor || t.hasProvenOutcome())
+		needsMarker := t.canGetMarker(stored.State) && (s.isAskedFor(r, t) || t.hasProvenOutcome())
 		return needsMarker || c.mayHaveForgotten(ctx, stored)
 	})
 	// A repair would also end a transaction that the search hasn't reached, although its coordinator may know it.
@@ -86,6 +85,41 @@ func (s *Report) reportAbandonedByCoordinator(ctx context.Context, r *Replica) {
 	if len(abandoned) > 0 {
 		s.reportAbandoned(ctx, r, abandoned, pending)
 	}
+}
+
+// reportAbandonedIfOnlyBroker is for a replica that no file proves to be the only one, as with ZooKeeper. A marker that only one of
+// several replicas gets would make them diverge. So a transaction only counts as abandoned if the operator names its outcome.
+func (s *Report) reportAbandonedIfOnlyBroker(ctx context.Context, r *Replica) {
+	isAtRest := !s.BrokerRunning && r.LogDir.Place != situation.PackedRunning
+	isRepairedAnyway := r.Abandoned != nil || r.hasProvedLoss()
+	if r.Copies.Known || !s.options.NeedsOutcomes || !isAtRest || isRepairedAnyway || !r.HasOpenTransaction() {
+		return
+	}
+	states := s.coordinatorsOf(r).states(ctx)
+	isOver := func(t *Unfinished) bool { return t.isOverFor(states[t.ProducerID].State) }
+	if !slices.ContainsFunc(s.unfinishedWithoutWitnesses(ctx, r), isOver) || !r.unfinished[0].tail.hasAllOpen() {
+		return
+	}
+	var abandoned, pending []*Unfinished
+	for _, t := range s.Unfinished(ctx, r) {
+		state := states[t.ProducerID].State
+		needsMarker := t.canGetMarker(state) && !t.endsCorrectly(state)
+		if needsMarker && s.isAskedFor(r, t) {
+			abandoned = append(abandoned, t)
+			continue
+		}
+		pending = append(pending, t)
+		if needsMarker {
+			r.EndedIfOnlyBroker = append(r.EndedIfOnlyBroker, t)
+		}
+	}
+	if len(abandoned) > 0 {
+		s.reportAbandoned(ctx, r, abandoned, pending)
+	}
+}
+
+func (s *Report) isAskedFor(r *Replica, t *Unfinished) bool {
+	return s.options.HasOutcome != nil && s.options.HasOutcome(r.Name, t.FirstOffset)
 }
 
 func (s *Report) reportAbandoned(ctx context.Context, r *Replica, abandoned, pending []*Unfinished) {

@@ -168,6 +168,7 @@ func (s *Report) findEndsThatApplicationsNeed(ctx context.Context) {
 				s.reportAbandonedByPowerCut(ctx, r)
 			default:
 				s.reportAbandonedByCoordinator(ctx, r)
+				s.reportAbandonedIfOnlyBroker(ctx, r)
 			}
 		}
 	}

@@ -97,6 +97,8 @@ type Replica struct {
 	// EndedOnRequest are finished transactions whose markers a repair only writes if the operator names their outcomes,
 	// because no file proves those.
 	EndedOnRequest []*Unfinished
+	// EndedIfOnlyBroker are like those, but a repair may only write their markers if there is no other broker, which no file shows.
+	EndedIfOnlyBroker []*Unfinished
 	// endsBeforeMarker means that the log lacks a marker which no restart can have skipped, so it may lack records too.
 	endsBeforeMarker bool
 	// isDeletionAccepted means that the operator has named the partition with --accept-deletion.

@@ -117,6 +117,9 @@ func (plan *Plan) outcomeForLogDir(problem *Remedy) impact.Outcome {
 	if problem.Code == finding.LogDirMissing && len(plan.Steps) > 0 && plan.cluster.Fills(problem.LogDir.Path) {
 		return impact.Fixed
 	}
+	if problem.WaitsForOnlyReplicas() { // their rows have the figures
+		return impact.Unknown
+	}
 	return problem.outcomeOfAdvice()
 }
 

@@ -49,7 +49,17 @@ func (plan *Plan) Next() advice.Step {
 	case !withAnswers.IsZero():
 		return plan.full.WithRoom(withAnswers)
 	}
-	return plan.full.WithRoom(plan.Commands().Apply("apply the plan, which keeps what an undo needs in OUT"))
+	instruction := "apply the plan, which keeps what an undo needs in OUT"
+	if slices.ContainsFunc(plan.partitions, getsMarkerIfOnlyBroker) {
+		instruction = "if there are no other brokers, whose replicas would then differ from this one, " + instruction
+	}
+	return plan.full.WithRoom(plan.Commands().Apply(instruction))
+}
+
+// getsMarkerIfOnlyBroker reports whether the plan appends a marker to an intact log that may have other replicas.
+func getsMarkerIfOnlyBroker(p *planned.Partition) bool {
+	getsMarker := func(r *planned.Replica) bool { return r.Rewritten && r.Seen.Abandoned() != nil }
+	return p.Seen.Assigned == nil && slices.ContainsFunc(p.Replicas, getsMarker)
 }
 
 // WhichIsInUse returns the step that tells a given disk from its backup, or the zero Step if no backup was given as a disk.
@@ -119,17 +129,31 @@ func (plan *Plan) ApplyForMetadata() advice.Step {
 
 // NextStep returns what status says about a decision.
 func (plan *Plan) NextStep(d *decision.Decision) advice.Step {
-	step := nextStep(d, plan.Commands())
-	if !d.ShowsLastChoice {
-		return step
+	if !d.IsUpToOperator() {
+		return nextStep(d, plan.Commands())
 	}
-	for _, group := range decision.Groups(plan.Decisions) {
-		if slices.Contains(group, d) {
-			choices := group.Combined().Choices
-			step.More = append(slices.Clip(step.More), choices[len(choices)-1])
+	if plan.listedChoices == nil {
+		plan.listedChoices = listChoices(plan.Decisions)
+	}
+	return plan.listedChoices[d]
+}
+
+// listChoices returns, for each decision that IsUpToOperator, its safest choice with all others. They cover its whole group.
+func listChoices(decisions []*decision.Decision) map[*decision.Decision]advice.Step {
+	needsMore := func(d *decision.Decision) bool { return !d.IsUpToOperator() }
+	steps := make(map[*decision.Decision]advice.Step)
+	for _, group := range decision.Groups(slices.DeleteFunc(slices.Clone(decisions), needsMore)) {
+		choices := group.Combined().Choices
+		step := choices[0].Or(choices[1:]...)
+		step.Purpose = group[0].Purpose()
+		for _, d := range group {
+			step.About = append(step.About, filepath.Base(d.Path))
+		}
+		for _, d := range group {
+			steps[d] = step
 		}
 	}
-	return step
+	return steps
 }
 
 func nextStep(d *decision.Decision, commands suggest.Commands) advice.Step {
@@ -216,7 +240,7 @@ func (plan *Plan) FetchAll() advice.Step { return ask.FetchAll(plan.Decisions, p
 
 // Together returns, for each kind of decision that was asked more than once, the one command
 // that makes all recommended choices. It leaves out a kind whose decisions are all in one group, because that group's
-// choices have the command already. The last command covers the transactions too.
+// choices have the command already. The last commands cover the transactions too.
 func (plan *Plan) Together() (steps []advice.Step) {
 	var kinds []decision.Kind
 	groupSize := make(map[*decision.Decision]int)
@@ -232,10 +256,10 @@ func (plan *Plan) Together() (steps []advice.Step) {
 			steps = append(steps, step)
 		}
 	}
-	if step := plan.answerAll(); !step.IsZero() && len(plan.OpenDecisions()) > 1 {
-		steps = append(steps, step)
+	if len(plan.OpenDecisions()) > 1 {
+		steps = append(steps, plan.answerAll()...)
 	}
-	return steps
+	return append(steps, lossesOfOnlyBroker(plan.Decisions).withBothOutcomes(plan.Commands())...)
 }
 
 // together returns one repair command that makes the recommended choice for all decisions of like's kind that have

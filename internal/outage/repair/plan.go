@@ -39,6 +39,8 @@ type Plan struct {
 	Notes []string
 	// NothingToUndelete are the partitions that --ignore-log-start names, although it changes nothing in them.
 	NothingToUndelete []string
+	// Gate checks the steps with which a command ends.
+	Gate advice.Gate
 
 	cluster    *survey.Cluster
 	options    Options
@@ -59,6 +61,8 @@ type Plan struct {
 	lastCommits map[string]*groups.LastCommits
 	// lostLogStarts caches LostLogStarts, for which the problem of each partition asks.
 	lostLogStarts *decision.Decision
+	// listedChoices caches the result of listChoices.
+	listedChoices map[*decision.Decision]advice.Step
 }
 
 // IsOnRequest reports whether the operator has asked for a change, with a flag that status doesn't have.

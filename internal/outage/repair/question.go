@@ -1,9 +1,7 @@
 package repair
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/advice"
@@ -47,7 +45,7 @@ func (plan *Plan) Question() *advice.Question {
 			const ifNoQuorum = "if the other brokers don't answer, or keep listing the same ISR because too many controllers are down,"
 			q.Otherwise = []advice.Step{plan.Commands().WithOtherLogDirs(ifNoQuorum)}
 		}
-		q.OnlyBroker = plan.full.WithRoom(forOnlyBroker(plan.Decisions, plan.Commands()))
+		q.OnlyBroker = plan.full.WithRoom(lossesOfOnlyBroker(plan.Decisions).accept(plan.Commands()))
 		if !q.OnlyBroker.IsZero() && plan.cluster.Leaders == nil {
 			q.Unknown = "No file shows whether there are other brokers, so choose the case that applies."
 		}
@@ -103,35 +101,6 @@ func leadersQuestion(cluster *survey.Cluster, commands suggest.Commands) *advice
 
 		OnlyLeaders: true,
 	}
-}
-
-// forOnlyBroker returns the one command that accepts the losses of brokers that may have no further peers, or the zero Step.
-func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) advice.Step {
-	var flags advice.Command
-	var transactions openTransactions
-	var cautions strings.Builder
-	var diskCaution string
-	for _, d := range decisions {
-		if d.IfOnlyBroker != nil {
-			cautions.WriteString(d.SurplusCaution)
-			diskCaution = cmp.Or(diskCaution, d.DiskCaution)
-			flags = append(flags, d.IfOnlyBroker...)
-			transactions = append(transactions, transactionsIn(d.FollowUps)...)
-		}
-	}
-	if flags == nil {
-		return advice.Step{}
-	}
-	instruction := "if there are no other brokers, and no backup has the records, accept their loss" + cautions.String() + diskCaution
-	if len(transactions) > 0 {
-		instruction += ". " + transactions.explainAnswers()
-	}
-	// Only after a crash is an unknown outcome likely to be an abort.
-	mayHaveCommitted := func(t *decision.OpenTransaction) bool { return !t.AtLostEnd && t.IsUnknown() }
-	if slices.ContainsFunc(transactions, mayHaveCommitted) {
-		instruction += ". First find out how each one ended, and " + transactions.howToCorrect()
-	}
-	return commands.Apply(instruction, flags.With(transactions.answerFlags()...)...)
 }
 
 // hasOtherWork reports whether there is real damage: the check found a problem that startup doesn't repair without

@@ -35,13 +35,6 @@ func TestTheCommandForAnOnlyBrokerExplainsItsAborts(t *testing.T) {
 	})
 }
 
-func TestTheCommandForAnOnlyBrokerAnswersATransactionAfterACleanShutdown(t *testing.T) {
-	o := zooKeeper(t, "aB+c|d").cleanShutdown(0).zero(0, 2).plan()
-	step := o.Question().OnlyBroker
-	o.runs(step, "repair --accept-loss --abort")
-	repairtest.Mentions(t, step.Instruction, "change --abort to --commit", true)
-}
-
 func TestTheQuestionAsksForANewLeadersFileEvenIfTheBrokerMayBeAlone(t *testing.T) {
 	s := zooKeeper(t, "ab|c").zero(0, 0)
 	o := s.plan()

@@ -210,6 +210,7 @@ func (a *adviser) markUnverified(precondition finding.Precondition, reason strin
 // decision that the plan has for that file. Without either, the operator must fix it by hand.
 func (a *adviser) adviseLogDir(problem *Remedy) {
 	path := dirs.Subject(problem.LogDir, problem.Finding)
+	onlyReplicas := dirs.OnlyReplicasOf(problem.LogDir, problem.Finding, a.partitions)
 	switch step, d := a.work.StepAt(path), a.work.DecisionAt(path, problem.Code); {
 	case problem.Harmless:
 		problem.set(advice.ToStart, advice.Do("startup repairs it"))
@@ -220,6 +221,8 @@ func (a *adviser) adviseLogDir(problem *Remedy) {
 		problem.set(advice.ToRepair, a.commands.Apply(step.Text))
 	case d != nil:
 		problem.wait(d)
+	case onlyReplicas != nil:
+		a.adviseMissingDisk(problem, onlyReplicas)
 	// A step could fix it, but isn't in the plan because the user selected only some partitions. So suggest a
 	// repair of the whole log dirs.
 	case dirs.StepFor(problem.LogDir, problem.Finding, a.partitions) != nil:
@@ -227,6 +230,29 @@ func (a *adviser) adviseLogDir(problem *Remedy) {
 	default:
 		problem.wait(a.manual.Decision(problem.Finding, problem.LogDir, path))
 	}
+}
+
+// adviseMissingDisk gives a disk the advice of its partitions. One that has left no trace comes first, because its choices begin
+// with mounting the disk.
+func (a *adviser) adviseMissingDisk(problem *Remedy, partitions []*planned.Partition) {
+	var open []*decision.Decision
+	for _, p := range partitions {
+		if p.Pending != nil {
+			open = append(open, p.Pending)
+		}
+	}
+	if open == nil {
+		problem.Planned = true
+		problem.set(advice.ToRepair, a.commands.Apply("create its partitions again"))
+		return
+	}
+	vanished := slices.IndexFunc(open, func(d *decision.Decision) bool { return d.Kind == decision.Vanished })
+	problem.wait(open[max(0, vanished)])
+}
+
+// WaitsForOnlyReplicas reports whether the problem is a missing disk that only waits for the decisions about its partitions.
+func (problem *Remedy) WaitsForOnlyReplicas() bool {
+	return problem.Code == finding.LogDirMissing && problem.WaitsFor != nil && problem.WaitsFor.Code != finding.LogDirMissing
 }
 
 // complete adds the advice to the problem of a replica, and what the other replicas show about it.

@@ -37,7 +37,10 @@ func makePlan(ctx context.Context, cluster *survey.Cluster, o Options) (*Plan, e
 	plan.findContradictedAnswers(ctx)
 	for _, d := range report.Dirs {
 		refetchUnloadable(&plan.Work, planned.ReplicasIn(plan.partitions, d), plan.elections)
-		result := dirs.Plan(d, dirs.Inputs{Cluster: cluster, Partitions: plan.partitions, Earlier: plan.Work, Manual: plan.manual()})
+		result := dirs.Plan(d, dirs.Inputs{
+			Cluster: cluster, Partitions: plan.partitions, Earlier: plan.Work, Manual: plan.manual(),
+			AcceptsEveryLoss: slices.Contains(o.AcceptLoss, "*"),
+		})
 		plan.Add(result.Work)
 		if err := dirs.CheckLogStartAnswers(d, plan.partitions, result.Work); err != nil {
 			return nil, err
@@ -68,8 +71,10 @@ func makePlan(ctx context.Context, cluster *survey.Cluster, o Options) (*Plan, e
 		}
 	}
 	plan.readOnly = disk.FindReadOnly(fsys, report.Dirs, plan.Steps)
+	plan.Gate = plan.newGate()
 	for _, d := range plan.Decisions {
 		plan.readOnly.Withhold(d)
+		plan.Gate.HandOver(&d.Recommended)
 	}
 	planned.SortSteps(plan.Steps)
 	plan.readLastCommits(ctx)

@@ -38,7 +38,7 @@ func (plan *Plan) toAnswer() openTransactions {
 
 // recommended returns the only transactions whose answers may become a next step.
 func (all openTransactions) recommended() openTransactions {
-	return slices.DeleteFunc(slices.Clone(all), func(t *decision.OpenTransaction) bool { return !t.IsRecommended() })
+	return slices.DeleteFunc(slices.Clone(all), func(t *decision.OpenTransaction) bool { return !t.IsRecommended })
 }
 
 func (all openTransactions) unread() (logs survey.UnreadCopies) {
@@ -50,14 +50,68 @@ func (all openTransactions) unread() (logs survey.UnreadCopies) {
 
 func (all openTransactions) answerFlags() (flags advice.Command) {
 	for _, t := range all {
-		flag := "--abort"
 		if t.CommittedElsewhere {
-			flag = "--commit"
+			flags = append(flags, t.Commit()...)
+		} else {
+			flags = append(flags, t.Abort()...)
 		}
-		flags = append(flags, advice.Run().Flag(flag, t.String())...)
 	}
 	return flags
 }
+
+// split separates the transactions for which a command may have an answer from those for which that would be a guess.
+func (all openTransactions) split() (answered, undecided openTransactions) {
+	for _, t := range all {
+		if t.NeedsGuess() {
+			undecided = append(undecided, t)
+		} else {
+			answered = append(answered, t)
+		}
+	}
+	return answered, undecided
+}
+
+func (all openTransactions) needGuess() bool {
+	return slices.ContainsFunc(all, (*decision.OpenTransaction).NeedsGuess)
+}
+
+// bothOutcomes returns one command that aborts the undecided transactions, and one that commits them, or nil if there are none.
+// Each also answers for the others, and accepts some losses. Their condition may be "".
+func (all openTransactions) bothOutcomes(commands suggest.Commands, condition string, losses advice.Command, cautions string) []advice.Step {
+	answered, undecided := all.split()
+	if len(undecided) == 0 {
+		return nil
+	}
+	var aborts, commits advice.Command
+	for _, t := range undecided {
+		aborts = append(aborts, t.Abort()...)
+		commits = append(commits, t.Commit()...)
+	}
+	ifEnded := "if "
+	if condition != "" {
+		ifEnded = condition + ", and "
+	}
+	var details string
+	if len(undecided) == 1 {
+		ifEnded += "the transaction " + undecided[0].String() + " was "
+	} else {
+		ifEnded += "all " + text.Number(len(undecided)) + " undecided transactions were "
+		details = ". If their outcomes differ, give each one its own flag"
+	}
+	if len(answered) > 0 {
+		details += ". " + answered.explainAnswers()
+	}
+	if losses != nil {
+		details += alsoAcceptsLoss + cautions
+	}
+	others := losses.With(answered.answerFlags()...)
+	return []advice.Step{
+		commands.Apply(ifEnded+"aborted, hide the records"+details, others.With(aborts...)...),
+		commands.Apply(ifEnded+"committed, keep the records visible"+details, others.With(commits...)...),
+	}
+}
+
+const alsoAcceptsLoss = ". The command also accepts the loss of the missing records"
 
 func (all openTransactions) areProven() bool {
 	return !slices.ContainsFunc(all, func(t *decision.OpenTransaction) bool { return !t.IsProven() })
@@ -132,9 +186,9 @@ func (plan *Plan) AnswerAtLostEnds() advice.Step {
 	return plan.Commands().Apply("repair the logs. "+open.explainAnswers(), open.answerFlags()...)
 }
 
-// answerAll returns one command for all questions about transactions and lost records. It is the zero Step if no transaction is
-// in question, or if AnswerAtLostEnds does the same.
-func (plan *Plan) answerAll() advice.Step {
+// answerAll returns one command for all questions about transactions and lost records, or one for each outcome if it could only
+// guess. It returns nil if no transaction is in question, or if AnswerAtLostEnds does the same.
+func (plan *Plan) answerAll() []advice.Step {
 	var losses advice.Command
 	var cautions strings.Builder
 	for _, d := range plan.Decisions {
@@ -146,49 +200,67 @@ func (plan *Plan) answerAll() advice.Step {
 	open := plan.toAnswer()
 	onlyAtLostEnds := losses == nil && len(open.recommended()) == len(open)
 	if len(open) == 0 || onlyAtLostEnds {
-		return advice.Step{}
+		return nil
+	}
+	var condition string
+	if unread := open.unread(); unread.Any() {
+		condition = suggest.WithoutUnreadLogs(unread)
+	}
+	if open.needGuess() {
+		return open.bothOutcomes(plan.Commands(), condition, losses, cautions.String())
 	}
 	instruction := "find out how each transaction ended, and " + open.howToCorrect()
 	if open.areProven() {
 		instruction = "give each transaction the outcome that other logs show"
 	}
-	if unread := open.unread(); unread.Any() {
-		instruction = suggest.WithoutUnreadLogs(unread) + ", " + instruction
+	if condition != "" {
+		instruction = condition + ", " + instruction
 	}
 	if losses != nil {
-		instruction += ". The command also accepts the loss of the missing records" + cautions.String()
+		instruction += alsoAcceptsLoss + cautions.String()
 	}
-	return plan.Commands().Apply(instruction, losses.With(open.answerFlags()...)...)
+	return []advice.Step{plan.Commands().Apply(instruction, losses.With(open.answerFlags()...)...)}
 }
 
 // AskForUnreadLogs returns the step that gets the unread logs which may show how transactions ended, with the answers for an
 // operator who can't. It is the zero Step if there are no such logs.
 func (plan *Plan) AskForUnreadLogs() advice.Step {
-	open := plan.toAnswer()
-	unread := open.unread()
-	if !unread.Any() {
+	if !plan.toAnswer().unread().Any() {
 		return advice.Step{}
 	}
-	step := plan.Commands().StatusWithUnreadLogs(unread)
+	return plan.readMore().Or(plan.answerAll()...)
+}
+
+func (plan *Plan) readMore() advice.Step {
+	open := plan.toAnswer()
+	step := plan.Commands().StatusWithUnreadLogs(open.unread())
 	step.Why = open.question()
-	step.More = []advice.Step{plan.answerAll()}
 	return step
 }
 
 // askAboutTransactions returns what status says about a problem that waits for the outcome of a transaction. Unless a crash has
-// left it open and all logs were read, the operator has more to decide, so the step repairs nothing.
+// left it open and all logs were read, the operator has more to decide, so the step repairs nothing. It leaves the choice between two
+// outcomes to the plan, which shows the transactions.
 func (plan *Plan) askAboutTransactions(d *decision.Decision) advice.Step {
+	open := plan.toAnswer()
+	awaitsLogs := d.Transaction != nil && d.Transaction.Unread.Any() && open != nil
 	switch {
 	case d.HasRecommendedOutcome():
 		return plan.AnswerAtLostEnds()
-	case d.Transaction != nil && d.Transaction.Unread.Any():
+	case awaitsLogs && open.needGuess():
+		const choose = ", see the commands for both outcomes (this changes nothing)"
+		return plan.readMore().Or(plan.Commands().SeePlan().WithInstruction(suggest.WithoutUnreadLogs(open.unread()) + choose))
+	case awaitsLogs:
 		return plan.AskForUnreadLogs()
 	}
 	step := advice.Step{Why: transactionsIn(plan.Decisions).question(), Instruction: d.ShortAdvice}
 	if d.FollowUps != nil {
 		step.Instruction += " and " + d.FollowUps[0].ShortAdvice
 	}
-	step.More = []advice.Step{plan.Commands().SeePlan(), plan.answerAll()}
+	step.More = []advice.Step{plan.Commands().SeePlan()}
+	if !open.needGuess() {
+		step.More = append(step.More, plan.answerAll()...)
+	}
 	return step
 }
 

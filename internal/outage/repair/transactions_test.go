@@ -85,14 +85,14 @@ func TestTheSuggestedAnswersAreExplained(t *testing.T) {
 func TestOneCommandAnswersAllQuestionsAboutTransactions(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	inHole := &decision.Decision{Kind: decision.Transaction, Transaction: &decision.OpenTransaction{}}
-	atLostEnd := &decision.Decision{Kind: decision.Transaction, Transaction: &decision.OpenTransaction{AtLostEnd: true}}
+	atLostEnd := &decision.Decision{Kind: decision.Transaction, Transaction: &decision.OpenTransaction{AtLostEnd: true, IsRecommended: true}}
 	atLostEnd.Transaction.FirstOffset = 9
 	loss := &decision.Decision{Kind: decision.Lost, AnswerFlags: advice.Run("--accept-loss", "t-0")}
 	type decisions = []*decision.Decision
 	repairtest.Rows[decisions, string]{
 		"a single question has its own choices": {In: decisions{inHole}, Want: ""},
 		"the next step covers all lost ends":    {In: decisions{atLostEnd, atLostEnd}, Want: ""},
-		"a hole and a lost end":                 {In: decisions{inHole, atLostEnd}, Want: "repair --abort --abort"},
+		"a hole and a lost end":                 {In: decisions{inHole, atLostEnd}, Want: "repair --abort --abort; repair --abort --commit"},
 		"a loss and a lost end":                 {In: decisions{loss, atLostEnd}, Want: "repair --accept-loss --abort"},
 	}.Check(t, func(open decisions) string {
 		o.Decisions = open
@@ -101,7 +101,11 @@ func TestOneCommandAnswersAllQuestionsAboutTransactions(t *testing.T) {
 			return ""
 		}
 		repairtest.Mentions(t, steps[0].Instruction, "accepts the loss", slices.Contains(open, loss))
-		return o.gist(steps[0])
+		var gists []string
+		for _, step := range steps {
+			gists = append(gists, o.gist(step))
+		}
+		return strings.Join(gists, "; ")
 	})
 }
 

@@ -94,7 +94,7 @@ func TestAnOfflinePartitionNeedsACopyOfAnotherReplica(t *testing.T) {
 	o = s.from("1").plans(unseenReplica).offers(copyHere, giveUp).recommends("")
 	next := o.NextStep(o.decision())
 	repairtest.Mentions(t, next.Instruction, "broker 1", true)
-	o.runs(next, byHand).runs(next.More[len(next.More)-1], giveUp)
+	o.runs(next, copyHere).runs(next.More[len(next.More)-1], giveUp)
 }
 
 func TestARunningLeadersRecordsAreGivenUpOnlyAfterALookAtItsCopy(t *testing.T) {
@@ -166,7 +166,7 @@ func TestNoAbortIsRecommendedWhileACoordinatorsLogIsUnread(t *testing.T) {
 	)
 	o := kraft(t, "aB").losesPower(0, 4).leaders(terminal.WithSummaries(alone + coordinator)).plans("transaction? 0/t-0")
 	next := o.NextFor(o.remedy())
-	o.runs(o.Next(), "").runs(next, "status --from").runs(firstOf(t, next.More), "repair --abort")
+	o.runs(o.Next(), "").runs(next, "mkdir, scp, scp, status --from").runs(firstOf(t, next.More), "repair --abort")
 	repairtest.Mentions(t, next.Instruction, "brokers 1 and 2", true)
 }
 

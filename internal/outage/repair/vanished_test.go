@@ -3,6 +3,8 @@ package repair
 import (
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/outage/repair/repairtest"
 )
 
 func TestAPartitionWithoutATraceIsOnlyCreatedOnRequest(t *testing.T) {
@@ -57,4 +59,11 @@ func TestAnEmptyPartitionOnANewDiskNeedsOnlyItsEmptyCopies(t *testing.T) {
 	// Retention has deleted all records, and their offsets must not be used again.
 	s := empty(500).fetchBoth().fill(0)
 	s.repair().is("write-topic-id 0/t-0").leaves(segmentFile(0, 500, ".log"), "")
+}
+
+func TestStatusListsTheChoicesForAllVanishedPartitions(t *testing.T) {
+	o := kraft(t, "ab").withSecondPartition().remove("0/t-?", "0/*-checkpoint").cleanShutdown(0).plan()
+	step := o.NextFor(o.remedy())
+	repairtest.Equal(t, "partitions", strings.Join(step.About, " "), "t-0 t-1")
+	o.runs(step, byHand).runs(step.More[0], fromBackup).runs(step.More[1], giveUp+" --accept-loss")
 }

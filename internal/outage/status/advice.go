@@ -136,10 +136,8 @@ func withChoicesOf(lostLogStarts *decision.Decision, step advice.Step) advice.St
 
 // isPlainRepair reports whether the next step is a repair that neither restores missing records nor gives them up.
 func (a Advice) isPlainRepair() bool {
-	answers := func(c advice.Command) bool {
-		return slices.Concat(c.ValuesOf("--accept-loss"), c.ValuesOf("--from")) != nil
-	}
-	return a.Question == nil && a.Step.Repairs() && !slices.ContainsFunc(a.Step.Commands, answers)
+	answers := a.Step.GivesUpAny(advice.OfMissingRecords) || a.Step.HasFlag("--from")
+	return a.Question == nil && a.Step.Repairs() && !answers
 }
 
 // toDoAbout says what the advice does about a problem. A problem's own remedy is the smallest one, so it may be to

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/finding/advice"
@@ -157,12 +156,8 @@ func lossOfReplica(p *repair.Remedy, isAccepted bool) (loss survey.Loss, found b
 // acceptedLosses returns the partitions in which the commands of some steps give up records with a flag.
 func acceptedLosses(steps ...advice.Step) (partitions []string) {
 	for _, step := range steps {
-		for _, c := range step.Commands {
-			partitions = append(partitions, c.ValuesOf("--accept-loss")...)
-			for _, transaction := range slices.Concat(c.ValuesOf("--abort"), c.ValuesOf("--commit")) {
-				partition, _, _ := strings.Cut(transaction, ":")
-				partitions = append(partitions, partition)
-			}
+		for _, loss := range step.GivesUp() {
+			partitions = append(partitions, loss.Partition)
 		}
 		partitions = append(partitions, acceptedLosses(slices.Concat(step.More, step.Later)...)...)
 	}

@@ -51,7 +51,7 @@ func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 		{Partition: "given-up-0", First: 6, Last: 9},
 		{Partition: "given-up-0", First: 10, Last: -1},
 	}
-	r.Question = &advice.Question{OnlyBroker: advice.Do("accept", advice.Kafsck("repair").Flag("--accept-loss", "-accepted-0"))}
+	r.Question = &advice.Question{OnlyBroker: advice.Do("accept", advice.Kafsck("repair").With(advice.AcceptLoss("-accepted-0")...))}
 	lost, missing := r.Losses()
 	wantLost := Losses{{Partition: "given-up-0", RecordCount: upTo(4).Plus(unknownCount), Offsets: offsets.Spans{{First: 6, Last: 9}}, UnknownFrom: new(int64(10))}}
 	wantMissing := Losses{
@@ -140,7 +140,7 @@ func TestWhichRecordsOfAPartitionCountAsMissing(t *testing.T) {
 	} {
 		r := &Report{Problems: c.problems, openDecisions: c.open}
 		if c.accepted {
-			r.Next = advice.Do("accept", advice.Kafsck("repair").Flag("--accept-loss", partition))
+			r.Next = advice.Do("accept", advice.Kafsck("repair").With(advice.AcceptLoss(partition)...))
 		}
 		_, missing := r.Losses()
 		if diff := cmp.Diff(c.want, missing); diff != "" {

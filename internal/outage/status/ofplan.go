@@ -63,6 +63,11 @@ func (o *OfRepair) Unattended() advice.Step {
 	return o.Next
 }
 
+// nextSteps returns the steps that a script may run.
+func (o *OfRepair) nextSteps() []*advice.Step {
+	return append(o.Question.NextSteps(), &o.Next, &o.WithoutAsking, &o.Recommended)
+}
+
 // OnlyPlannedSteps returns WithoutAsking as an alternative to the Question, or the zero Step.
 func (o *OfRepair) OnlyPlannedSteps() advice.Step {
 	if o.WithoutAsking.IsZero() {
@@ -88,6 +93,7 @@ func OfPlan(plan *repair.Plan, commands Commands) *OfRepair {
 	if commands == WithCommands {
 		o.adviseOnPlan(plan, report)
 	}
+	plan.Gate.HandOver(o.nextSteps()...)
 	o.sumUp(plan, report)
 	return o
 }
@@ -118,6 +124,7 @@ func OfApplied(a *repair.Applied) *OfRepair {
 	default:
 		o.Next = a.Commands().Status()
 	}
+	a.Gate.HandOver(o.nextSteps()...)
 	o.sumUp(a.Plan, newReport(a.Plan, a.Store()))
 	o.Damage = o.Damage.Where(func(row *DamageRow) bool { return !row.AfterRepair.IsHarmless() })
 	return o
@@ -213,7 +220,7 @@ func (s *Report) prerequisite() *decision.Decision {
 		if !slices.Contains(s.openDecisions, p.WaitsFor) {
 			continue
 		}
-		precedesOthers := i == 0 && explainsOthers(p)
+		precedesOthers := i == 0 && explainsOthers(p) && !p.WaitsForOnlyReplicas()
 		beginsWithMetadata := restoresMetadata(p) && isSameAction(s.Next, p.WaitsFor.Recommended)
 		beginsWithFile := mayBeInOtherFile(p) && s.Next.Purpose == p.WaitsFor.Purpose()
 		if precedesOthers || beginsWithMetadata || beginsWithFile {

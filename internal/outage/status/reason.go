@@ -212,11 +212,12 @@ func (a adviser) adviceDealsWith(o *objection) bool {
 }
 
 // isSameAction compares steps by their program and its first argument, such as "kafsck rebuild-index". The paths may
-// differ, because the advice combines the steps for several problems. Steps without commands are compared by their purpose.
+// differ, because the advice combines the steps for several problems. Steps without commands are compared by their purpose
+// and their partitions.
 func isSameAction(a, b advice.Step) bool {
 	if len(a.Commands) == 0 || len(b.Commands) == 0 {
 		areByHand := len(a.Commands)+len(b.Commands) == 0 && !a.IsZero()
-		return areByHand && a.Purpose != advice.Purpose{} && a.Purpose == b.Purpose
+		return areByHand && a.Purpose != advice.Purpose{} && a.Purpose == b.Purpose && slices.Equal(a.About, b.About)
 	}
 	action := func(c advice.Command) advice.Command { return c[:min(len(c), 2)] }
 	return slices.Equal(action(a.Commands[0]), action(b.Commands[0]))

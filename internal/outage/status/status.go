@@ -112,7 +112,20 @@ func newReport(plan *repair.Plan, s *store.Store) *Report {
 	if r.Next.Purpose.Decision == string(decision.LostLogStart) {
 		r.lostLogStarts = plan.LostLogStarts()
 	}
+	plan.Gate.HandOver(r.nextSteps()...)
 	return r
+}
+
+// nextSteps returns the steps of the report that a script may run.
+func (s *Report) nextSteps() []*advice.Step {
+	steps := append(s.Question.NextSteps(), &s.Next, &s.CatchUp)
+	for _, p := range s.Problems {
+		steps = append(steps, &p.Step)
+	}
+	for i := range s.Preconditions {
+		steps = append(steps, &s.Preconditions[i].Next)
+	}
+	return steps
 }
 
 // tabulate sets the Table, given the losses of the repair.

@@ -133,9 +133,10 @@ func tabledTransactions(plan *repair.Plan, question *advice.Question) (all []*de
 	if len(all) == 1 && !isAnsweredBelow {
 		return nil
 	}
+	isExplainedByCommand := func(d *decision.Decision) bool { return !d.IsAtLostEnd() && !d.Transaction.NeedsGuess() }
 	for _, d := range plan.Decisions {
 		if d.IfOnlyBroker != nil && question != nil {
-			all = append(all, slices.DeleteFunc(slices.Clone(d.FollowUps), func(f *decision.Decision) bool { return !f.IsAtLostEnd() })...)
+			all = append(all, slices.DeleteFunc(slices.Clone(d.FollowUps), isExplainedByCommand)...)
 		}
 	}
 	return all

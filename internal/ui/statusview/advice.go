@@ -113,8 +113,7 @@ func (v statusView) hintAboutAborts(step advice.Step) *part {
 
 // AboutAborts says how to overrule the outcomes that a step gives to transactions at lost ends.
 func AboutAborts(p *ui.Printer, step advice.Step) []string {
-	aborts := func(c advice.Command) bool { return c.ValuesOf("--abort") != nil }
-	if !slices.ContainsFunc(step.Commands, aborts) {
+	if !step.GivesUpAny(advice.ByAbort) {
 		return nil
 	}
 	return p.Paragraph("", "If you know that a transaction was committed, change its --abort to --commit.")

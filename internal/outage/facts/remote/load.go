@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/diagnosis/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/outage/facts/survey"
 )
 
 // This file loads digests, so that a repair can take brokers on other machines into account.
@@ -34,28 +35,34 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 	from := make(map[int32]string) // the path of each broker's digest
 	for _, path := range paths {
 		h, err := readHeader(s, path)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
+		}
+		switch earlier := slices.IndexFunc(brokers, func(b *inventory.Broker) bool { return b.Node == h.BrokerID }); {
 		case slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool { return d.Node() == h.BrokerID }):
 			// The broker's own log dirs are available, so its digest isn't needed.
 		case h.Inventory == nil:
 			note("note: %s is not used, because a digest from a routine scrub has too little detail to plan a repair. To get a full digest of broker %d, %s", path, h.BrokerID, howToWriteDigest)
-		case from[h.BrokerID] != "":
-			return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
-		default:
-			// This is only a note, because a fresh digest looks just as old if the broker's disk was restored from a
-			// backup.
-			if ranSince(s, h.Inventory) {
-				note("note: %s is older than the last startup of broker %d; unless it was just written, %s", path, h.BrokerID, howToWriteDigest)
-			}
+		case earlier < 0:
 			brokers = append(brokers, h.Inventory)
+			from[h.BrokerID] = path
+		// The advice for an outdated digest adds a new one to the same command.
+		case survey.IsOutdated(s, h.Inventory) == survey.IsOutdated(s, brokers[earlier]):
+			return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
+		case !survey.IsOutdated(s, h.Inventory):
+			brokers[earlier] = h.Inventory
 			from[h.BrokerID] = path
 		}
 	}
 	for _, b := range brokers {
 		if b.Metadata != nil {
 			s.Learn(b.Metadata.Cluster(from[b.Node], b.ClusterID, b.Node))
+		}
+	}
+	for _, b := range brokers {
+		// It is still used, because a fresh digest looks just as old if the broker's disk was restored from a backup.
+		if survey.IsOutdated(s, b) {
+			note("note: %s is older than the last startup of broker %d; unless it was just written, %s", from[b.Node], b.Node, howToWriteDigest)
 		}
 	}
 	return brokers, nil
@@ -79,20 +86,4 @@ func readHeader(s *store.Store, path string) (*digest.Header, error) {
 		}
 	}
 	return &f.Header, nil
-}
-
-// ranSince reports whether the available metadata shows that the broker has run since its digest was written. A
-// broker's epoch is the offset of its registration in the metadata log, and the broker is only unfenced once it has
-// read that far. So its own metadata log can't end before the epoch of a run that was unfenced. For example, if that is
-// 500, and the broker is registered with epoch 700 and unfenced, then the digest is from before that run.
-func ranSince(s *store.Store, b *inventory.Broker) bool {
-	return b.MetadataOffset >= 0 && slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool {
-		metadata := s.Cluster(d)
-		if metadata == nil || metadata.Brokers[b.Node] == nil {
-			return false
-		}
-		registered := metadata.Brokers[b.Node]
-		// A broker is fenced again after a controlled shutdown, but that flag stays set and shows that it has run.
-		return registered.Epoch > b.MetadataOffset && (!registered.Fenced || registered.InControlledShutdown)
-	})
 }

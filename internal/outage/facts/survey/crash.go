@@ -57,7 +57,7 @@ func (p *Partition) mayLeadWithTornEnd(r *Replica) bool {
 		return false
 	}
 	// If a current --leaders file shows that the partition is offline, the rules in unproven.go apply.
-	return !p.InCurrentLeadersFile && !p.AllSeen() && !p.awaitsMetadataLog(r)
+	return !p.InCurrentLeadersFile && p.unreadOnOtherBrokers().Any() && !p.awaitsMetadataLog(r)
 }
 
 // awaitsMetadataLog reports whether startup is already held back until the operator gives the disk with a node's metadata log.

@@ -3,6 +3,8 @@ package survey
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/disk/statefile/described"
 	"github.com/kafsck/kafsck/internal/outage/facts"
 )
@@ -28,4 +30,15 @@ func (c census) excuseRemovedDisk(d *facts.LogDir) {
 			p.Harmless = true
 		}
 	}
+}
+
+// HasLostOnlyReplicas reports whether a broker lacks a disk, and no other broker has any of its partitions.
+func HasLostOnlyReplicas(d *facts.LogDir) bool {
+	mayBeElsewhere := func(name string) bool {
+		dir, _ := logdir.ParsePartitionDir(name)
+		anyTopicID := statefile.ZeroUUID
+		copies := d.Evidence.Copies(dir.Topic, anyTopicID, dir.Partition)
+		return !copies.Known || len(copies.Others) > 0
+	}
+	return d.Evidence.OnUnseenDisks != nil && !slices.ContainsFunc(d.Evidence.OnUnseenDisks, mayBeElsewhere)
 }

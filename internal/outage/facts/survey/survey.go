@@ -75,6 +75,8 @@ type Cluster struct {
 	lastRuns   map[*facts.LogDir]facts.LastRun // the results of lastRunOf
 	unused     map[*facts.LogDir]unusedContent // the results of unusedIn
 	disks      givenDisks
+	// withOutdatedDigest are the brokers in Remote that have run since.
+	withOutdatedDigest []int32
 }
 
 // Read checks the log dirs, and compares the copies of each partition. The report has all
@@ -83,6 +85,11 @@ func Read(ctx context.Context, s *store.Store, sources Sources, reading facts.Op
 	s.LearnLeaders(sources.Leaders)
 	s.LearnCopies(sources.openFrom(s))
 	c := &Cluster{Sources: sources, Store: s}
+	for _, b := range sources.Remote {
+		if IsOutdated(s, b) {
+			c.withOutdatedDigest = append(c.withOutdatedDigest, b.Node)
+		}
+	}
 	// The check passes each batch that it reads to the tap. With several log dirs, the tap keeps checksums, so
 	// that equal replicas needn't be read again for the comparison.
 	c.batchTap.sums = len(s.Dirs()) > 1

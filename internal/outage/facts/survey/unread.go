@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/diagnosis/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/disk/statefile"
@@ -21,12 +22,17 @@ import (
 type UnreadCopies struct {
 	// Log is the name of the partition, or a pattern if it may be any partition of a topic.
 	Log string
-	// Brokers are known to have a replica.
+	// Brokers are known to have a replica. An outdated digest doesn't count as theirs.
 	Brokers []int32
 	// UnknownBrokers means that no file lists the replicas, as with ZooKeeper.
 	UnknownBrokers bool
 	// LogDirs means that a broker whose files were given may have a disk that wasn't given, or isn't mounted.
 	LogDirs bool
+	// EmptyDir is the mount point of such a disk, if it is among the given log dirs, and otherwise "".
+	EmptyDir string
+	// UnknownDisks means that no file says how many disks a given broker has. That alone is no sign of an unread copy, but a
+	// condition that rules out the other copies must rule these out too.
+	UnknownDisks bool
 	// AreCopied means that the operator has given a copy for each of those brokers, as asked. Only the operator knows whether
 	// these are current, so they stay unread, but asking for them again would lead in a circle.
 	AreCopied bool
@@ -38,13 +44,21 @@ func (u UnreadCopies) Any() bool { return u.OnOtherBrokers() || u.LogDirs }
 // OnOtherBrokers reports whether a replica wasn't read.
 func (u UnreadCopies) OnOtherBrokers() bool { return u.UnknownBrokers || len(u.Brokers) > 0 }
 
+// MayBeOnDisks reports whether a condition must ask for the other log dirs of the given brokers.
+func (u UnreadCopies) MayBeOnDisks() bool { return u.LogDirs || u.UnknownDisks }
+
 // NeedsCopying reports whether the operator has yet to copy a replica from another broker.
 func (u UnreadCopies) NeedsCopying() bool { return u.OnOtherBrokers() && !u.AreCopied }
 
+// AreFewBrokers reports whether a sentence or a command can name each of the brokers.
+func (u UnreadCopies) AreFewBrokers() bool {
+	const mostNamed = 5
+	return !u.UnknownBrokers && len(u.Brokers) <= mostNamed
+}
+
 // Holders names the brokers in a sentence.
 func (u UnreadCopies) Holders() string {
-	const mostNamed = 5
-	if u.UnknownBrokers || len(u.Brokers) > mostNamed {
+	if !u.AreFewBrokers() {
 		return "the other brokers"
 	}
 	return Brokers(u.Brokers)
@@ -57,13 +71,55 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 		files := r.LogDir.Evidence
 		return p.cluster.disks.areIncomplete(files, p.cluster.Leaders) || r.MayBeOnUnknownDisk() && !hasAllDisks(files)
 	}
+	unread := p.unreadOnOtherBrokers()
+	for _, r := range p.Local() {
+		if r.DirectoryMissing() && mayBeMountPoint(r.LogDir.Evidence) && !p.cluster.Fills(r.LogDir.Path) {
+			unread.EmptyDir = r.LogDir.Path
+		}
+	}
+	// A partition that has left no trace looks the same whether its disk was replaced, or just isn't mounted.
+	unread.LogDirs = slices.ContainsFunc(p.Local(), mayBeOnOtherDisk) || unread.EmptyDir != "" || p.Vanished()
+	return unread
+}
+
+func (p *Partition) unreadOnOtherBrokers() UnreadCopies {
 	return UnreadCopies{
 		Log:            p.Name.String(),
-		Brokers:        p.Unseen(),
+		Brokers:        slices.Sorted(slices.Values(slices.Concat(p.Unseen(), p.WithOutdatedDigest()))),
 		UnknownBrokers: p.Assigned == nil && !p.AllSeen(),
-		// A partition that has left no trace looks the same whether its disk was replaced, or just isn't mounted.
-		LogDirs: slices.ContainsFunc(p.Local(), mayBeOnOtherDisk) || p.Vanished(),
 	}
+}
+
+// WithOutdatedDigest returns the brokers whose replicas are only known from a digest that is older than their last startup.
+func (p *Partition) WithOutdatedDigest() (nodes []int32) {
+	for _, node := range p.cluster.withOutdatedDigest {
+		if p.OnBroker(node) != nil {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// IsOutdated reports whether the available metadata shows that a broker has run since its digest was written. A
+// broker's epoch is the offset of its registration in the metadata log, and the broker is only unfenced once it has
+// read that far. So its own metadata log can't end before the epoch of a run that was unfenced. For example, if that is
+// 500, and the broker is registered with epoch 700 and unfenced, then the digest is from before that run.
+func IsOutdated(s *store.Store, digest *inventory.Broker) bool {
+	return digest.MetadataOffset >= 0 && slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool {
+		metadata := s.Cluster(d)
+		if metadata == nil || metadata.Brokers[digest.Node] == nil {
+			return false
+		}
+		registered := metadata.Brokers[digest.Node]
+		// A broker is fenced again after a controlled shutdown, but that flag stays set and shows that it has run.
+		return registered.Epoch > digest.MetadataOffset && (!registered.Fenced || registered.InControlledShutdown)
+	})
+}
+
+// mayBeMountPoint reports whether a log dir may only be empty because its disk isn't mounted. With ZooKeeper, a broker writes
+// a meta.properties into any empty directory, so that file doesn't show a new disk.
+func mayBeMountPoint(files *evidence.Dir) bool {
+	return files.Broker.Mode == evidence.ZooKeeper && IsEmpty(files.Listing)
 }
 
 // MayBeOnUnknownDisk reports whether a missing directory may have been moved to a disk that no file mentions.
@@ -173,6 +229,7 @@ func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 		Log:            log,
 		UnknownBrokers: !isKnown,
 		LogDirs:        slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return c.disks.areIncomplete(c.Store.DirEvidence(o), c.Leaders) }),
+		UnknownDisks:   slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return !hasAllDisks(c.Store.DirEvidence(o)) }),
 		AreCopied:      isKnown || copies[log] > 0,
 	}
 	for number, nodes := range assigned {
@@ -192,6 +249,7 @@ func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 
 // unreadReplicas says where the replicas of a partition are that the given log dirs lack. nodes are the brokers that should have one.
 func (c *Coordinators) unreadReplicas(name logdir.PartitionDir, nodes []int32, given []*logdir.Dir) (holders []int32, mayBeOnOtherDisk bool) {
+	mayBeUnmounted := func(d *logdir.Dir) bool { return mayBeMountPoint(c.Store.DirEvidence(d)) }
 	gone := 0
 	for _, node := range nodes {
 		i := slices.IndexFunc(given, func(d *logdir.Dir) bool { return d.Node() == node })
@@ -201,7 +259,7 @@ func (c *Coordinators) unreadReplicas(name logdir.PartitionDir, nodes []int32, g
 		}
 		switch files := c.Store.DirEvidence(given[i]); {
 		case hasOrHasLost(files.Broker.Dirs, name):
-		case !hasAllDisks(files):
+		case !hasAllDisks(files), slices.ContainsFunc(files.Broker.Dirs, mayBeUnmounted):
 			mayBeOnOtherDisk = true
 		default:
 			gone++
@@ -262,7 +320,7 @@ func (c *Coordinators) assignment(d *logdir.Dir) (assigned map[int32][]int32, is
 	return assigned, true
 }
 
-// With joins the unread logs of the coordinators of two producers.
+// With joins the unread copies of two questions. Log only stays meaningful for the coordinators of two producers.
 func (u UnreadCopies) With(other UnreadCopies) UnreadCopies {
 	switch {
 	case !other.Any():
@@ -274,6 +332,7 @@ func (u UnreadCopies) With(other UnreadCopies) UnreadCopies {
 	}
 	u.AreCopied = !u.NeedsCopying() && !other.NeedsCopying()
 	u.LogDirs = u.LogDirs || other.LogDirs
+	u.UnknownDisks = u.UnknownDisks || other.UnknownDisks
 	u.Brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(u.Brokers, other.Brokers))))
 	u.UnknownBrokers = u.UnknownBrokers || other.UnknownBrokers
 	return u

@@ -8,8 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/outage/repair/decision"
 )
 
-// Every command that gives up records is made in this file, and goes straight into a decision. The other files never get such a
-// step, so that only recommendLoss can recommend one, and it doesn't while a copy is unread.
+// This file adds the choices that give up records to a decision.
 
 // lastResort is the text of the choice that gives up records of an offline partition.
 const lastResort = "only if no other replica or backup has the records, accept their loss"
@@ -19,37 +18,37 @@ func (q Partition) offerLoss(d *decision.Decision, reason string) {
 	d.Choices = append(d.Choices, q.Commands.Apply(reason+q.surplusCaution()+q.remoteCaution()+q.diskCaution(), q.acceptFlags()...))
 }
 
-// offerLossOnScreen is offerLoss for an operator who may have nothing else left, so status shows the choice below its next step.
-func (q Partition) offerLossOnScreen(d *decision.Decision, reason string) {
+// offerLossIfGone is offerLoss for an operator who can't get the unread copies. reason must name them.
+func (q Partition) offerLossIfGone(d *decision.Decision, reason string) {
 	q.offerLoss(d, reason)
-	d.ShowsLastChoice = true
+	d.Unread = q.Seen.UnreadCopies()
 }
 
-// recommendLoss is like offerLoss, but also recommends the choice if no copy is unread. Otherwise the ShortAdvice and the other
-// choices of the decision must say how to get that copy.
+// recommendLoss is like offerLoss, for a partition of which all copies were read. It also recommends the choice, unless that may
+// cost remote records.
 func (q Partition) recommendLoss(d *decision.Decision, reason string) {
+	q.offerLoss(d, reason)
 	// Without a recommendation, the partition is also left out of the command that answers for many partitions.
-	switch remote := q.remote(); {
-	case remote.NeedsConsent():
-		q.offerLoss(d, reason)
-		switch {
-		case remote.ListsUploads:
-			d.Advice = "look for a backup first"
-		case remote.Tiered():
-			d.Advice = remoteFirst
-		default:
-			d.Advice = "first find out whether the topic is tiered"
-		}
-	case q.Seen.UnreadCopies().Any():
-		q.offerLossOnScreen(d, reason)
-		d.Advice = d.ShortAdvice
-	default:
-		q.offerLoss(d, reason)
-		d.Recommended, d.AnswerFlags = d.Choices[len(d.Choices)-1], q.acceptFlags()
-		d.Advice = reason
-		d.AdviceIsLastChoice = true
-		d.SurplusCaution = q.surplusCaution()
+	if d.Advice = q.adviceForRemote(); d.Advice != "" {
+		return
 	}
+	d.Recommended, d.AnswerFlags = d.Choices[len(d.Choices)-1], q.acceptFlags()
+	d.Advice = reason
+	d.AdviceIsLastChoice = true
+	d.SurplusCaution = q.surplusCaution()
+}
+
+// adviceForRemote says what comes before a loss that may cost remote records. For other losses, it returns "".
+func (q Partition) adviceForRemote() string {
+	switch remote := q.remote(); {
+	case !remote.NeedsConsent():
+		return ""
+	case remote.ListsUploads:
+		return "look for a backup first"
+	case remote.Tiered():
+		return remoteFirst
+	}
+	return "first find out whether the topic is tiered"
 }
 
 // offerLossUnlessLed adds the choice for a partition whose leader is unknown. If no file shows that there are other brokers, it
@@ -61,7 +60,7 @@ func (q Partition) offerLossUnlessLed(d *decision.Decision) {
 		d.Choices[len(d.Choices)-1].InQuestion = true
 		d.IfOnlyBroker = q.acceptFlags()
 		d.SurplusCaution = q.surplusCaution()
-		d.DiskCaution = q.diskCaution()
+		d.Unread = q.Seen.UnreadCopies()
 	}
 }
 
@@ -78,7 +77,7 @@ func (q Partition) AfterAcceptedLoss() Partition {
 }
 
 func (q Partition) acceptFlags() advice.Command {
-	return advice.Run().Flag("--accept-loss", q.Seen.Name.String())
+	return advice.AcceptLoss(q.Seen.Name.String())
 }
 
 // diskCaution returns a sentence, with the full stop before it, if a missing directory may be on a disk that no file

@@ -70,14 +70,15 @@ func (q Partition) Vanished() *decision.Decision {
 	d := &decision.Decision{
 		Kind: decision.Vanished, Path: q.Seen.Local()[0].Path, RecordsAtStake: decision.UnknownCount,
 		ShortAdvice: "mount its disk, or restore a backup",
-		Choices:     []advice.Step{advice.Do("if one of the broker's disks isn't mounted, mount it, and repeat this check"), q.fromBackup()},
+		Choices:     []advice.Step{advice.Do("if a disk of the broker isn't mounted, mount it, and check again"), q.fromBackup()},
 	}
 	d.DescribePartition(q.Seen.Name.String(), q.Seen.VanishedText)
 	if q.remote().AtStake() != nil {
 		d.AddToSituation(". The topic is tiered, so remote storage may have most of its records")
 		d.ShortAdvice = "mount its disk, or restore it from remote storage"
 	}
-	q.recommendLoss(d, "only if you can neither mount the partition's disk nor restore a backup, accept the loss of its records")
+	q.offerLossIfGone(d, "only if neither the disk nor a backup is left, accept the loss")
+	d.Advice = cmp.Or(q.adviceForRemote(), d.ShortAdvice)
 	q.RecommendPossibleCopy(d)
 	return d
 }

@@ -78,7 +78,6 @@ func (q Partition) RecommendPossibleCopy(d *decision.Decision) {
 	d.MisnamedLog = logs[0].Name
 	d.Advice = brief + " first"
 	d.ShortAdvice = brief
-	d.ShowsLastChoice = false
 }
 
 // remedyForFirst says what to do with the first of the files, in a few words and as a step.

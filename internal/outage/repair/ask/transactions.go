@@ -53,7 +53,10 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 	}
 	for _, d := range decisions {
 		d.Transaction.Unread = unread
-		if unread.Any() && !d.Transaction.IsProven() {
+		switch {
+		case !unread.Any():
+			d.Transaction.IsRecommended = t.atLostEnd
+		case !d.Transaction.IsProven():
 			askForUnread(d, unread)
 		}
 	}
@@ -103,8 +106,8 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 			offsets.Spans{u.Hole}),
 		Advice: "none: the application knows whether it committed these records. One command takes the answers for all transactions",
 		Choices: []advice.Step{
-			t.commands.Apply("if the transaction was aborted, hide its records from read_committed consumers", advice.Run().Flag("--abort", id.String())...),
-			t.commands.Apply("if it was committed, make its records visible to read_committed consumers", advice.Run().Flag("--commit", id.String())...),
+			t.commands.Apply("if the transaction was aborted, hide its records from read_committed consumers", id.Abort()...),
+			t.commands.Apply("if it was committed, make its records visible to read_committed consumers", id.Commit()...),
 		},
 		Look:        advice.Do("its records", records.Paths(t.holderOf(u.FirstOffset).Path)),
 		Transaction: &decision.OpenTransaction{TransactionID: id, Producer: text.Int(u.ProducerID), AtLostEnd: t.atLostEnd, Lost: t.lost},

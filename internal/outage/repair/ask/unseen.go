@@ -17,7 +17,7 @@ import (
 func (q Partition) UnseenReplica(l *rewrite.Log, lost offsets.Spans, elections *refetch.Elections) *decision.Decision {
 	who := "another broker"
 	if q.Seen.Assigned != nil {
-		who = survey.Brokers(q.Seen.Unseen())
+		who = survey.Brokers(q.Seen.UnreadCopies().Brokers)
 	}
 	d := &decision.Decision{
 		Kind: decision.Unseen, Path: l.Replica.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), ShortAdvice: "look for the records on " + who,
@@ -29,6 +29,9 @@ func (q Partition) UnseenReplica(l *rewrite.Log, lost offsets.Spans, elections *
 		}
 		return fmt.Sprintf("the paths that you gave have no intact records at %s, but %s may have them", offsets, who)
 	})
+	if outdated := q.Seen.WithOutdatedDigest(); outdated != nil {
+		d.AddToSituation("; what you gave for " + survey.Brokers(outdated) + " is a digest from before the last startup")
+	}
 	d.StartupLosesNoMore = q.Seen.Assigned == nil && q.startupLosesNoMore(l)
 	if restored := l.Target.Restored; restored != nil {
 		d.AddToSituation(fmt.Sprintf("; the copies here restore %s, even if you accept the loss of the rest", text.Count(restored.Count(), "offset")))
@@ -58,7 +61,7 @@ func (q Partition) UnseenDisk(l *rewrite.Log, lost offsets.Spans) *decision.Deci
 	}
 	d.MissingFrom = q.Seen
 	d.DescribeMissing(lost, func(offsets string) string {
-		return "it lacks " + offsets + ", but a log dir that you didn't give may have a copy"
+		return "it lacks " + offsets + ", but a disk that kafsck hasn't read may have a copy"
 	})
 	q.offerOtherLogDirs(d, l.Replica)
 	return d
@@ -68,9 +71,15 @@ const checkAllLogDirs = "check all log dirs of the broker"
 
 // offerOtherLogDirs recommends checking all disks of the broker.
 func (q Partition) offerOtherLogDirs(d *decision.Decision, r *survey.Replica) {
+	if empty := q.Seen.UnreadCopies().EmptyDir; empty != "" {
+		q.offerLossIfGone(d, "only if that disk is gone for good, and no other log dir or backup has the records, accept their loss")
+		d.Recommend(advice.ToRestore, advice.Do("if "+empty+" is only empty because its disk isn't mounted, mount it, and check again"))
+		d.ShortAdvice = "mount the disk of " + empty
+		return
+	}
 	// A repair refuses to create a directory again that a known disk may have, because the broker doesn't start with two.
 	if !r.DirectoryMissing() || r.MayBeOnUnknownDisk() {
-		q.offerLossOnScreen(d, "only if no other log dir or backup has the records, accept their loss")
+		q.offerLossIfGone(d, "only if no other log dir or backup has the records, accept their loss")
 	}
 	d.Recommend(advice.ToRestore, q.Commands.WithAllLogDirs())
 	d.ShortAdvice = checkAllLogDirs
@@ -112,12 +121,15 @@ func (q Partition) offerWhileOffline(d *decision.Decision) {
 	d.AddToSituation("; no broker leads the partition now")
 	d.Choices = []advice.Step{q.fromRunning()}
 	if HasBackup(q.Seen) { // it may be a fresh copy of those replicas, or a week old
-		q.offerLossOnScreen(d, "only if you have already given a current copy of each other replica, or those are gone for good, accept the loss")
+		d.Choices[0].Instruction = "if the copies that you gave may be old or incomplete, " + d.Choices[0].Instruction
+		q.offerLossIfGone(d, "only if you have already given a current copy of each other replica, or those are gone for good, accept the loss")
+		d.Unread.AreCopied = true
 	} else {
 		q.offerLoss(d, lastResort)
 	}
-	d.Advice = "copy the partition from " + survey.Brokers(q.Seen.Unseen()) + " first"
-	d.ShortAdvice = "get the records from " + survey.Brokers(q.Seen.Unseen()) + ", which may have them"
+	holders := survey.Brokers(q.Seen.UnreadCopies().Brokers)
+	d.Advice = "copy the partition from " + holders + " first"
+	d.ShortAdvice = "get the records from " + holders + ", which may have them"
 }
 
 // offerWithoutLeaders adds the choices for a partition whose leader is unknown.

@@ -66,9 +66,8 @@ type Decision struct {
 	Advice string
 	// AdviceIsLastChoice means that Advice only repeats the last choice, so the text output omits it.
 	AdviceIsLastChoice bool
-	// ShowsLastChoice means that the last choice gives up records that an unread copy may have. Status shows it below its next step,
-	// because that copy may be gone for good.
-	ShowsLastChoice bool
+	// Unread are the copies that the condition of the last choice rules out, if that choice is for an operator who can't get them.
+	Unread survey.UnreadCopies
 	// AwaitsMetadata means that the partition may only look stray, because the metadata log is damaged. The
 	// advice is then to restore that log first, and to leave the partition alone.
 	AwaitsMetadata bool
@@ -101,8 +100,6 @@ type Decision struct {
 	// SurplusCaution is a sentence, with the full stop before it, about the intact records that AnswerFlags or IfOnlyBroker
 	// remove, or "". A command that combines several answers must repeat it.
 	SurplusCaution string
-	// DiskCaution is such a sentence about log dirs that weren't given. It is the same for all decisions that have one.
-	DiskCaution string
 	// IsDeferred means that nothing can be done about this problem until another decision has been made.
 	IsDeferred bool
 	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
@@ -196,6 +193,15 @@ func (d *Decision) RecommendsFirstChoice() bool {
 	return slices.EqualFunc(d.Recommended.Commands, d.Choices[0].Commands, slices.Equal)
 }
 
+// IsUpToOperator reports whether the choices only depend on what the operator knows, such as whether a disk is gone for good. No
+// other broker and no file can help then, so status lists all of them.
+func (d *Decision) IsUpToOperator() bool {
+	if !d.Unread.Any() || d.Unread.NeedsCopying() || d.MisnamedLog != "" {
+		return false
+	}
+	return d.Choices[len(d.Choices)-1].GivesUp() != nil // it has no command if the files are read-only
+}
+
 // RebuildsMetadata reports whether the recommended choice is kafsck rebuild-metadata.
 func (d *Decision) RebuildsMetadata() bool { return d.Action == advice.ToRebuildMetadata }
 
@@ -287,6 +293,8 @@ type OpenTransaction struct {
 	// Unread are the coordinators' logs that may prove an outcome in its partition. One repair ends all transactions of a log, so
 	// they all wait for these.
 	Unread survey.UnreadCopies
+	// IsRecommended means that the suggested repair gives the transaction an outcome.
+	IsRecommended bool
 }
 
 // IsUnknown reports whether no other log shows the outcome.
@@ -295,15 +303,17 @@ func (t *OpenTransaction) IsUnknown() bool { return !t.CommittedElsewhere && !t.
 // IsProven reports whether other logs prove the outcome.
 func (t *OpenTransaction) IsProven() bool { return !t.IsUnknown() && !t.IsSuggestion }
 
-// IsRecommended reports whether the suggested repair gives the transaction an outcome.
-func (t *OpenTransaction) IsRecommended() bool { return t.AtLostEnd && !t.Unread.Any() }
+// NeedsGuess reports whether nothing justifies a command with one outcome. An unproven abort is only justified at a lost end.
+func (t *OpenTransaction) NeedsGuess() bool {
+	return !t.AtLostEnd && !t.IsProven() && !t.CommittedElsewhere
+}
 
 // IsAtLostEnd reports whether the decision is about a transaction that is AtLostEnd.
 func (d *Decision) IsAtLostEnd() bool { return d.Transaction != nil && d.Transaction.AtLostEnd }
 
 // HasRecommendedOutcome reports whether the decision is about a transaction that the suggested repair ends.
 func (d *Decision) HasRecommendedOutcome() bool {
-	return d.Transaction != nil && d.Transaction.IsRecommended()
+	return d.Transaction != nil && d.Transaction.IsRecommended
 }
 
 // TransactionID names a transaction by its partition and its first offset.
@@ -314,6 +324,12 @@ type TransactionID struct {
 
 // String returns the form that ParseTransactionID reads.
 func (t TransactionID) String() string { return fmt.Sprintf("%s:%d", t.Partition, t.FirstOffset) }
+
+// Abort returns the flag of kafsck repair that aborts the transaction.
+func (t TransactionID) Abort() advice.Command { return advice.Abort(t.Partition, t.FirstOffset) }
+
+// Commit returns the flag of kafsck repair that commits the transaction.
+func (t TransactionID) Commit() advice.Command { return advice.Commit(t.Partition, t.FirstOffset) }
 
 // ParseTransactionID parses PARTITION:OFFSET.
 func ParseTransactionID(s string) (TransactionID, error) {

@@ -20,6 +20,9 @@ import (
 
 // Inputs are what planning a log dir depends on.
 type Inputs struct {
+	// AcceptsEveryLoss means that the operator has given --accept-loss '*'.
+	AcceptsEveryLoss bool
+
 	Cluster    *survey.Cluster
 	Partitions []*planned.Partition
 	// Earlier is the plan so far. A fault that it deals with gets nothing more.
@@ -54,7 +57,13 @@ func Plan(d *facts.LogDir, in Inputs) Result {
 			continue
 		}
 		if f.Code == finding.LogDirMissing && f.File == d.Path && fillsFor(in.Cluster, d) {
+			if step := acceptNewDisk(d, in); step != nil {
+				work.Steps = append(work.Steps, step)
+			}
 			continue // with --fill, the operator has decided what becomes of the missing partitions
+		}
+		if OnlyReplicasOf(d, f, in.Partitions) != nil {
+			continue
 		}
 		if step := StepFor(d, f, in.Partitions); step != nil {
 			work.Steps = append(work.Steps, step)

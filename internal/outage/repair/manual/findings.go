@@ -120,6 +120,8 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		mayBeNewDisk := d.Warning || dir.New
 		if mayBeNewDisk && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
 			a.askNewDisk(d, dir)
+		} else if survey.HasLostOnlyReplicas(dir) {
+			a.askAboutRemovedDisk(d, dir)
 		}
 	case finding.RecordsUncertain:
 		if f.Detail.DirectoryMissing {

@@ -1,12 +1,16 @@
 package manual
 
 import (
+	"errors"
+	"io/fs"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
+	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/disk/statefile/described"
 	"github.com/kafsck/kafsck/internal/finding/advice"
 	"github.com/kafsck/kafsck/internal/outage/facts"
+	"github.com/kafsck/kafsck/internal/outage/facts/survey"
 	"github.com/kafsck/kafsck/internal/outage/repair/decision"
 	"github.com/kafsck/kafsck/internal/outage/repair/suggest"
 )
@@ -118,5 +122,38 @@ func (a Adviser) NewDiskQuestion(dir *facts.LogDir) *advice.Question {
 		Unknown:   "No file shows which partitions belong in this log dir, so it may be the replacement for a failed disk.",
 		If:        "this disk replaces another one and other brokers are running",
 		Otherwise: a.besideLeaders(dir),
+
+		OnlyBroker: a.giveUpOldDisk(dir),
 	}
+}
+
+// giveUpOldDisk returns the choice for a ZooKeeper broker that may have no peers to ask, or the zero Step.
+func (a Adviser) giveUpOldDisk(dir *facts.LogDir) advice.Step {
+	hasPeers := a.Cluster.Leaders != nil || len(a.Cluster.Remote) > 0 || a.Cluster.Report.BrokerID < 0
+	if hasPeers || dir.Evidence.Broker.Mode != evidence.ZooKeeper {
+		return advice.Step{}
+	}
+	unread := survey.UnreadCopies{UnknownDisks: dir.Evidence.MayHaveUnknownDisks()}
+	restore := "copy any backup of its partitions into " + dir.Path
+	if _, err := a.Cluster.Store.FS().Stat(dir.Path); errors.Is(err, fs.ErrNotExist) {
+		restore = "create " + dir.Path + " for the broker's user, copy any backup of the old partitions into it"
+	}
+	instruction := suggest.IfOnlyBroker(unread) + ", and the old disk is gone for good, " + restore +
+		", and accept the loss of the rest, which the broker creates again, empty"
+	return a.Commands.Apply(instruction, advice.Run("--fill").Paths(dir.Path).With(advice.AcceptLoss("*")...)...)
+}
+
+// askAboutRemovedDisk gives the choices for a disk that has left log.dirs, and whose partitions no other broker has.
+func (a Adviser) askAboutRemovedDisk(d *decision.Decision, dir *facts.LogDir) {
+	disks := dir.Evidence.Broker.Dirs
+	i := slices.IndexFunc(disks, func(disk *logdir.Dir) bool { return !a.Cluster.IsMetadataLogDir(disk) })
+	if i < 0 {
+		return
+	}
+	mount := advice.Do("if the old disk still works, mount it, and list it in log.dirs")
+	takeOver := a.Commands.SeePlan(advice.Run("--fill").Paths(disks[i].Path)...).
+		WithInstruction("if it is gone for good, see how to restore or give up its partitions (this changes nothing)")
+	d.Choices = []advice.Step{mount, takeOver}
+	d.ShortAdvice = "mount the disk, or let another one take over its partitions"
+	d.Recommended = mount.Or(takeOver)
 }

@@ -67,10 +67,10 @@ func (c Commands) ApplyAlone(partition string, answers advice.Command) advice.St
 	return advice.Repair(c.stoppedLogDirs(), flags...)
 }
 
-// SeePlan returns the step that prints the plan.
-func (c Commands) SeePlan() advice.Step {
+// SeePlan returns the step that prints the plan, with more flags.
+func (c Commands) SeePlan(more ...advice.Word) advice.Step {
 	return advice.Do("to see how to do that, and what other choices you have, run this (it changes nothing)",
-		advice.Kafsck("repair").With(c.typedFlags()...).Paths(c.stoppedPaths()...))
+		advice.Kafsck("repair").With(c.typedFlags().WithFlags(more)...).Paths(c.stoppedPaths()...))
 }
 
 // Status returns the command that says whether the brokers may start, with more flags.

@@ -7,10 +7,18 @@ import (
 	"github.com/kafsck/kafsck/internal/outage/facts/survey"
 )
 
-// CopyCoordinatorLogs returns the instruction to get the unread replicas of __transaction_state, for a command that reads FETCHED.
-func CopyCoordinatorLogs(unread survey.UnreadCopies) string {
-	return "copy the coordinator's log, " + unread.Log + ", from " + unread.Holders() + ", which can keep running, " +
-		"into a subdirectory of FETCHED for each broker, and look there for a commit"
+// CopyCoordinatorLogs returns the step that copies the unread replicas of __transaction_state to FETCHED, and then runs a command
+// that reads them.
+func CopyCoordinatorLogs(unread survey.UnreadCopies, read advice.Command) advice.Step {
+	instruction := "look for a commit in the coordinator's log on " + unread.Holders() + ", which can keep running. "
+	if !unread.AreFewBrokers() {
+		copies := advice.FetchDirs(advice.RemoteDirs{Host: "MACHINE", Paths: []string{"LOGDIR/" + unread.Log}, Into: "MACHINE"})
+		const repeat = "Repeat the scp for each of them, into a subdirectory of its own. MACHINE is its host, and LOGDIR its log dir"
+		return advice.Do(instruction+repeat, append(copies, read)...)
+	}
+	sources := WantedReplicas{}
+	sources.Add(unread.Log, unread.Brokers...)
+	return advice.Do(instruction+"BROKERn is the host of broker n, and LOGDIR its log dir", append(sources.copyCommands(), read)...)
 }
 
 // ConfirmCopies returns the instruction for an operator who has given those copies, of which kafsck can't tell the age.
@@ -21,9 +29,6 @@ func ConfirmCopies(unread survey.UnreadCopies) string {
 // WithoutUnreadLogs returns the condition under which the operator may choose an outcome although some logs are unread.
 func WithoutUnreadLogs(unread survey.UnreadCopies) string {
 	var conditions []string
-	if unread.LogDirs {
-		conditions = append(conditions, "no other log dir is left to check")
-	}
 	switch {
 	case !unread.OnOtherBrokers():
 	case unread.AreCopied:
@@ -33,7 +38,18 @@ func WithoutUnreadLogs(unread survey.UnreadCopies) string {
 	default:
 		conditions = append(conditions, unread.Log+" of "+unread.Holders()+" shows no outcome or is gone for good")
 	}
+	if unread.MayBeOnDisks() {
+		conditions = append(conditions, "no other log dir is left to check")
+	}
 	return "only if " + strings.Join(conditions, ", and ")
+}
+
+// IfOnlyBroker returns the condition of the choice for a broker of which no file shows whether it has peers.
+func IfOnlyBroker(unread survey.UnreadCopies) string {
+	if unread.MayBeOnDisks() {
+		return "if there are no other brokers or log dirs"
+	}
+	return "if there are no other brokers"
 }
 
 // StatusWithUnreadLogs returns the step that gets those logs, and runs status with them.
@@ -49,5 +65,5 @@ func (c Commands) StatusWithUnreadLogs(unread survey.UnreadCopies) advice.Step {
 		from = from.Args("--from").Paths(dir)
 	}
 	fetched := advice.Run("--from").With(advice.Placeholder("FETCHED"))
-	return c.Status(from.WithFlags(fetched)...).WithInstruction(CopyCoordinatorLogs(unread))
+	return CopyCoordinatorLogs(unread, c.Status(from.WithFlags(fetched)...).Commands[0])
 }

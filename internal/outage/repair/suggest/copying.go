@@ -31,10 +31,18 @@ func (w WantedReplicas) Nodes() []int32 { return slices.Sorted(maps.Keys(w)) }
 // as in "restore the records". The brokers needn't stop, because a repair only takes complete batches.
 func (w WantedReplicas) CopyStep(purpose string) advice.Step {
 	nodes := w.Nodes()
+	reason := fmt.Sprintf("copy the directory of another replica to this machine, and %s. %s is the host of broker %d", purpose, hostOf(nodes[0]), nodes[0])
+	if len(nodes) > 1 {
+		reason = fmt.Sprintf("copy all surviving replicas to this machine, and %s. BROKERn is the host of broker n", purpose)
+	}
+	return advice.Do(reason+", which can keep running, and LOGDIR is its log dir", w.copyCommands()...)
+}
+
+func (w WantedReplicas) copyCommands() []advice.Command {
 	var all []advice.RemoteDirs
-	for _, node := range nodes {
+	for _, node := range w.Nodes() {
 		dirs := advice.RemoteDirs{Host: hostOf(node)}
-		if len(nodes) > 1 { // the replicas of a partition have the same name
+		if len(w) > 1 { // the replicas of a partition have the same name
 			dirs.Into = text.Int(node)
 		}
 		for _, partition := range w[node] {
@@ -42,11 +50,7 @@ func (w WantedReplicas) CopyStep(purpose string) advice.Step {
 		}
 		all = append(all, dirs)
 	}
-	reason := fmt.Sprintf("copy the directory of another replica to this machine, and %s. %s is the host of broker %d", purpose, hostOf(nodes[0]), nodes[0])
-	if len(nodes) > 1 {
-		reason = fmt.Sprintf("copy all surviving replicas to this machine, and %s. BROKERn is the host of broker n", purpose)
-	}
-	return advice.Do(reason+", which can keep running, and LOGDIR is its log dir", advice.FetchDirs(all...)...)
+	return advice.FetchDirs(all...)
 }
 
 func hostOf(node int32) string { return "BROKER" + text.Int(node) }

@@ -1,0 +1,52 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message"
+	"github.com/kafsck/kafsck/internal/outage/repair/repairtest"
+)
+
+// restartedSinceDigest adds a later startup of a broker to the metadata of broker 0.
+func (s *scene) restartedSinceDigest(node int) *scene {
+	registration := message.Named(message.Metadata(), "RegisterBrokerRecord").New(0)
+	registration.Get("brokerId").Int = int64(node)
+	registration.Get("brokerEpoch").Int = 1000
+	registration.Get("fenced").Int = 0
+	return s.metadataOf(0, append(s.metadataRecords(), registration)...)
+}
+
+func TestTheGateKnowsWhichCopiesAreUnread(t *testing.T) {
+	bothDamaged := func() *scene { return kraft(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0) }
+	emptyPeer := func() *scene { return zooKeeper(t, "ab|c", "ab|c").zero(0, 0).newDisk(1).leaders(offline) }
+	repairtest.Rows[*scene, bool]{
+		"all replicas":                     {In: bothDamaged()},
+		"one replica of two":               {In: bothDamaged().only("0"), Want: true},
+		"a current digest":                 {In: bothDamaged().digest(1)},
+		"an outdated digest":               {In: bothDamaged().digest(1).restartedSinceDigest(1), Want: true},
+		"ZooKeeper":                        {In: zooKeeper(t, "ab|c").zero(0, 0), Want: true},
+		"the empty disk of a peer":         {In: emptyPeer(), Want: true},
+		"the operator says that it is new": {In: emptyPeer().fill(1)},
+	}.Check(t, func(s *scene) bool {
+		o := s.plan()
+		isUnread := o.Gate.IsUnread(missingRecordsOf("t-0"))
+		if isUnread && len(o.Losses) > 0 {
+			t.Errorf("the plan gives up records:\n%s", describe(o.Plan))
+		}
+		return isUnread
+	})
+}
+
+func TestTheGateStopsALossThatThePlanDoesNotKnow(t *testing.T) {
+	gate := kraft(t, "ab").plan().Gate
+	for _, flag := range []advice.Command{advice.AcceptLoss("*"), advice.AcceptLoss("u-0"), advice.Abort("t-0", 1)} {
+		repairtest.Equal(t, flag.Line(), gate.IsUnread(advice.Do("", flag).GivesUp()[0]), true)
+	}
+}
+
+func TestAnEmptyDiskOfAPeerIsMountedFirst(t *testing.T) {
+	o := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).newDisk(1).leaders(offline).plan()
+	o.offers(byHand, fromBackup, giveUp)
+	repairtest.Mentions(t, o.NextStep(o.decision()).Instruction, o.s.Dirs[1], true)
+}

@@ -1,0 +1,80 @@
+package repair
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding/advice"
+	"github.com/kafsck/kafsck/internal/outage/repair/decision"
+	"github.com/kafsck/kafsck/internal/outage/repair/repairtest"
+)
+
+func TestTheCommandForAnOnlyBrokerGuessesNoOutcome(t *testing.T) {
+	s := zooKeeper(t, "aB+c|d").cleanShutdown(0).zero(0, 2)
+	o := s.plan()
+	o.runs(o.Question().OnlyBroker, giveUp)
+	both := o.Together()
+	repairtest.Equal(t, "commands in the plan", len(both), 2)
+	o.runs(both[0], giveUp+" --abort").runs(both[1], giveUp+" --commit")
+
+	o = s.acceptLoss().plans("transaction? 0/t-0")
+	afterRepair := o.AskForUnreadLogs()
+	o.runs(afterRepair, "mkdir, scp, status --from").runs(afterRepair.More[0], "repair --abort").runs(afterRepair.More[1], "repair --commit")
+}
+
+func TestStatusLeavesAnUndecidedTransactionToThePlan(t *testing.T) {
+	for name, s := range map[string]*scene{
+		"all logs were read":            lostMarker(t),
+		"the coordinator may be unread": zooKeeper(t, "aB+c|d").cleanShutdown(0).zero(0, 2).acceptLoss(),
+	} {
+		o := s.plan()
+		step := o.NextFor(o.remedy())
+		guesses := func(s advice.Step) bool { return s.GivesUp() != nil }
+		if guesses(step) || slices.ContainsFunc(step.More, guesses) {
+			t.Errorf("%s: %+v", name, step)
+		}
+		o.runs(firstOf(t, step.More), "plan")
+	}
+}
+
+func TestWhichOutcomeWouldBeAGuess(t *testing.T) {
+	type open = decision.OpenTransaction
+	repairtest.Rows[open, bool]{
+		"an unknown outcome":      {Want: true},
+		"a likely abort":          {In: open{AbortedByCoordinator: true, IsSuggestion: true}, Want: true},
+		"a proven abort":          {In: open{AbortedByCoordinator: true}},
+		"a likely commit":         {In: open{CommittedElsewhere: true, IsSuggestion: true}},
+		"at the end, after a cut": {In: open{AtLostEnd: true}},
+	}.Check(t, func(t open) bool { return t.NeedsGuess() })
+}
+
+func TestTheConditionForAnOnlyBrokerNamesUnknownDisks(t *testing.T) {
+	for name, c := range map[string]struct {
+		s         *scene
+		namesDisk bool
+	}{
+		"an abort":                       {zooKeeper(t, "aB").losesPower(0, 4), true},
+		"the configuration lists them":   {zooKeeper(t, "aB").losesPower(0, 4).config("zookeeper.connect=a:1"), false},
+		"a missing directory":            {zooKeeper(t, "ab").withTopicU().remove("0/t-0"), true},
+		"damage without any transaction": {zooKeeper(t, "ab|c").zero(0, 0), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			repairtest.Mentions(t, c.s.plan().Question().OnlyBroker.Instruction, "no other brokers or log dirs", c.namesDisk)
+		})
+	}
+}
+
+func TestAnOnlyZooKeeperBrokerCanGiveUpItsOldDisk(t *testing.T) {
+	replaced := func() *scene { return zooKeeper(t, "a").newDisk(0).withOtherDisk() }
+	o := replaced().plans(unknownDisk)
+	o.runs(o.Question().OnlyBroker, "repair --fill --accept-loss")
+	replaced().fill(0).plans() // that flag alone gives nothing up
+	s := replaced().fill(0)
+	s.options.AcceptLoss = []string{"*"}
+	s.repair().is("write-checkpoint 0" + recoveryPoints)
+	s.options = Options{}
+	s.plans()
+
+	o = zooKeeper(t, "a", "a").newDisk(0).plan()
+	o.runs(o.Question().OnlyBroker, "")
+}
