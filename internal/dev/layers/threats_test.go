@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// Every test that SECURITY.md names exists.
+// Every test that docs/dev/threats.md names exists.
 func TestThreatsHaveTheirTests(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
-	text, err := os.ReadFile(filepath.Join(root, "SECURITY.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs", "dev", "threats.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
