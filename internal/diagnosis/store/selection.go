@@ -190,7 +190,8 @@ func (s *Store) hasChosenSegment() bool {
 	if len(inputs) == 0 { // a log dir without partitions has nothing that they could exclude
 		return !slices.ContainsFunc(s.allTargets, func(t *logdir.Target) bool { return t.File != nil && s.isExcluded[t.Path] })
 	}
-	return slices.ContainsFunc(inputs, func(in Input) bool { return !s.isTooOld(in) })
+	// A command that checks small files still has those of an idle partition, such as its leader epochs.
+	return s.options.SmallFiles || slices.ContainsFunc(inputs, func(in Input) bool { return !s.isTooOld(in) })
 }
 
 // isTooOld reports whether an input is a partition with segments, and --modified-since excludes all of them.

@@ -96,7 +96,7 @@ func (s *Store) newStraySearch() *straySearch {
 	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, seen: map[string]bool{}, macOSFiles: map[string]int{}}
 	search.partitionNames = map[string]logdir.PartitionDir{}
 	search.named = s.Archives()
-	for _, t := range s.targets {
+	for _, t := range s.AllTargets() {
 		search.cover(t)
 	}
 	return search

@@ -125,6 +125,8 @@ func requestedSegments(s *store.Store, t *logdir.Target, segments []logdir.Segme
 		// The user didn't name this target; kafsck found it below a PATH. That its logs weren't
 		// checked is reported at the end of the run.
 		return nil, nil
+	case t.Partition != nil && len(segments) == 0 && len(t.Partition.Segments) > 0: // the selection excludes them all
+		return nil, nil
 	case t.Partition != nil && !hasIndex(segments):
 		return nil, fmt.Errorf("%s: contains no index file", t.Path)
 	case t.File == nil:

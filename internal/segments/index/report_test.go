@@ -53,11 +53,15 @@ func TestWhichIndexesAPathMeans(t *testing.T) {
 	}
 }
 
-func TestFilterThatSelectsNoIndexIsNoError(t *testing.T) {
+func TestAnIdlePartitionIsNoErrorBesideABusyOne(t *testing.T) {
 	d := newLogDir(t)
 	d.filter.ModifiedSince = time.Now().Add(time.Hour)
-	if got := outline(Reports(t.Context(), d.open(".")), fileOf); got != "" {
-		t.Errorf("got %q", got)
+	tomorrow := time.Now().Add(24 * time.Hour)
+	d.must(os.Chtimes(d.path("4.log"), tomorrow, tomorrow))
+	for _, paths := range []string{".", "t-0 t-1"} {
+		if got := outline(Reports(t.Context(), d.open(paths)), fileOf); got != "4.index 4.timeindex" {
+			t.Errorf("%s: got %q", paths, got)
+		}
 	}
 }
 
