@@ -29,16 +29,16 @@ func TestTheWarningNamesTheFlagAndTheTopicOfEachCause(t *testing.T) {
 	}
 	var none dump.Causes
 	for want, files := range map[string][]dump.Summary{
-		"If the values of the topic t were written with a Schema Registry, add --value-framing registry, and otherwise --value-framing none\n": {
+		"If all of the values of the topic t were written with a Schema Registry, add --value-framing registry, and if none was, add --value-framing none. If the producer has moved": {
 			log("t", none, ambiguous), log("t", none, ambiguous),
 		},
-		"If the keys and values were written with a Schema Registry, add --key-framing registry --value-framing registry, and": {
+		"If all of the keys and values were written with a Schema Registry, add --key-framing registry --value-framing registry, and": {
 			log("", ambiguous, ambiguous),
 		},
 		"If the keys of the topics t and u have no schema, add --key-framing none. A framing applies to all topics of the dump": {
 			log("u", looks, none), log("t", looks, none), {Topic: "v", Read: true},
 		},
-		"otherwise --value-framing none. To list such records": {
+		"each with its flag. To list such records": {
 			log("t", none, dump.Causes{schemas.Misfit: true}), log("t", none, ambiguous),
 		},
 	} {
