@@ -30,6 +30,9 @@ func (d decoded) failure() string {
 	return cmp.Or(d.schema, &noSchema).Failure()
 }
 
+// hasFields reports whether it is a record of an internal topic, and has been decoded.
+func (d decoded) hasFields() bool { return d.internal != nil && d.internal.Err == nil }
+
 // hasContents reports whether a decoder has taken the record for one of its own.
 func (d decoded) hasContents() bool {
 	s := cmp.Or(d.schema, &noSchema)

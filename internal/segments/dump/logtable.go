@@ -55,7 +55,7 @@ func (w *renderer) addRow(r *recordbatch.Record, d decoded) {
 
 // briefKey is decodedKey without the wrapper around the fields of an internal topic's record, which would fill the column.
 func (w *renderer) briefKey(d decoded) []byte {
-	if d.internal != nil && d.internal.Err == nil {
+	if d.hasFields() {
 		w.part = d.internal.AppendBriefKey(w.part[:0])
 		return w.part
 	}
@@ -64,7 +64,7 @@ func (w *renderer) briefKey(d decoded) []byte {
 
 // briefValue is the same for decodedValue.
 func (w *renderer) briefValue(d decoded) []byte {
-	if d.internal != nil && d.internal.Err == nil {
+	if d.hasFields() {
 		w.part = d.internal.AppendBriefValue(w.part[:0])
 		return w.part
 	}

@@ -48,7 +48,7 @@ func (w *renderer) search(b *recordbatch.Batch, r *recordbatch.Record) (d decode
 		return d, false
 	}
 	d = w.decodeKey(b, r)
-	if w.Key != nil && (!r.HasKey || !w.match(w.Key, r.Key, w.searchedKey(d), &w.KeyText)) {
+	if w.Key != nil && (!r.HasKey || !w.matchKey(w.Key, r, d)) {
 		w.mismatch = keySide
 		return d, false
 	}
@@ -67,7 +67,7 @@ func (w *renderer) matchesValue(b *recordbatch.Batch, r *recordbatch.Record, d d
 		return false
 	}
 	w.searchedValues = true
-	if w.match(w.Value, r.Value, w.searchedValue(d), &w.ValueText) {
+	if w.matchValue(w.Value, r, d) {
 		return true
 	}
 	w.mismatch = valueSide
@@ -80,7 +80,7 @@ func (w *renderer) matchesAnywhere(b *recordbatch.Batch, r *recordbatch.Record, 
 		return false
 	}
 	w.searchedValues = true
-	if r.HasKey && w.match(w.Grep, r.Key, w.searchedKey(d), &w.KeyText) || r.HasValue && w.match(w.Grep, r.Value, w.searchedValue(d), &w.ValueText) {
+	if r.HasKey && w.matchKey(w.Grep, r, d) || r.HasValue && w.matchValue(w.Grep, r, d) {
 		return true
 	}
 	for h := range r.Headers() {
@@ -104,6 +104,17 @@ func (d *logDump) rulesOutBatch(b *recordbatch.Batch) bool {
 		return !mayMatch
 	}
 	return isRuledOut(d.Value) || d.printsVerbatim(&d.KeyText) && isRuledOut(d.Grep)
+}
+
+// matchKey reports whether a pattern matches a key. A table shows only the fields of an internal topic's record, so ^ and $ also
+// match around those, in every format.
+func (w *renderer) matchKey(p *pattern.Pattern, r *recordbatch.Record, d decoded) bool {
+	return w.match(p, r.Key, w.searchedKey(d), &w.KeyText) || p.IsAnchored && d.hasFields() && p.Match(w.briefKey(d))
+}
+
+// matchValue is the same for a value.
+func (w *renderer) matchValue(p *pattern.Pattern, r *recordbatch.Record, d decoded) bool {
+	return w.match(p, r.Value, w.searchedValue(d), &w.ValueText) || p.IsAnchored && d.hasFields() && p.Match(w.briefValue(d))
 }
 
 // match reports whether a pattern matches a key or a value in any of its forms: decoded with a schema, as it is

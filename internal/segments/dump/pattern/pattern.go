@@ -3,6 +3,7 @@ package pattern
 import (
 	"regexp"
 	"regexp/syntax"
+	"slices"
 )
 
 // Pattern is a regular expression in Go's syntax. Several goroutines may use it at once.
@@ -10,6 +11,8 @@ type Pattern struct {
 	regexp   *regexp.Regexp
 	required []*finder // one for each choice that every match has, the most selective first
 	binaries binaries
+	// IsAnchored means that it has ^ or $, so it may match a part of a text without matching the whole.
+	IsAnchored bool
 }
 
 // mostChoices limits how often a text is searched before regexp gets it.
@@ -30,11 +33,16 @@ func Compile(expression string) (*Pattern, error) {
 		a.ignoredBits = caseBit
 	}
 	choices := a.literalsOf(tree).choices()
-	p := &Pattern{regexp: compiled, binaries: binariesOf(tree)}
+	p := &Pattern{regexp: compiled, binaries: binariesOf(tree), IsAnchored: hasAnchor(tree)}
 	for _, c := range choices[:min(len(choices), mostChoices)] {
 		p.required = append(p.required, newFinder(c, a.ignoredBits))
 	}
 	return p, nil
+}
+
+func hasAnchor(re *syntax.Regexp) bool {
+	anchors := []syntax.Op{syntax.OpBeginLine, syntax.OpEndLine, syntax.OpBeginText, syntax.OpEndText}
+	return slices.Contains(anchors, re.Op) || slices.ContainsFunc(re.Sub, hasAnchor)
 }
 
 // IgnoringCase returns the same pattern with the flag (?i). A base64 text keeps its case, because any other stands for other bytes.
