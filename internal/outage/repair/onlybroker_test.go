@@ -40,11 +40,12 @@ func TestStatusLeavesAnUndecidedTransactionToThePlan(t *testing.T) {
 func TestWhichOutcomeWouldBeAGuess(t *testing.T) {
 	type open = decision.OpenTransaction
 	repairtest.Rows[open, bool]{
-		"an unknown outcome":      {Want: true},
-		"a likely abort":          {In: open{AbortedByCoordinator: true, IsSuggestion: true}, Want: true},
-		"a proven abort":          {In: open{AbortedByCoordinator: true}},
-		"a likely commit":         {In: open{CommittedElsewhere: true, IsSuggestion: true}},
-		"at the end, after a cut": {In: open{AtLostEnd: true}},
+		"an unknown outcome":           {Want: true},
+		"a likely abort":               {In: open{AbortedByCoordinator: true, IsSuggestion: true}, Want: true},
+		"a proven abort":               {In: open{AbortedByCoordinator: true}},
+		"a likely commit":              {In: open{CommittedElsewhere: true, IsSuggestion: true}},
+		"at the end, after a cut":      {In: open{AtLostEnd: true}},
+		"the log has other damage too": {In: open{EndsCrashedLog: true}},
 	}.Check(t, func(t open) bool { return t.NeedsGuess() })
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/base/clock"
 	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/internal/finding/advice"
 	"github.com/kafsck/kafsck/internal/kafka/topics/txnstate"
 	"github.com/kafsck/kafsck/internal/outage/facts"
@@ -43,9 +44,11 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 	for _, o := range q.Seen.Replicas {
 		t.held = append(t.held, o.PresentOffsets())
 	}
+	hasCrashed := situation.HasCrashed(l.Replica.Listing)
 	var unread survey.UnreadCopies
 	for _, u := range unanswered {
 		d := t.about(u)
+		d.Transaction.EndsCrashedLog = hasCrashed && isPastEnd(u.Hole)
 		if !d.Transaction.IsProven() {
 			unread = unread.With(coordinators.UnreadCopies(ctx, l.Replica.LogDir.Evidence.Listing, u.ProducerID))
 		}

@@ -280,6 +280,9 @@ type OpenTransaction struct {
 	// AtLostEnd means that all that followed is lost, here or in its coordinator's log. An abort is then the same as losing this
 	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if no log knows better.
 	AtLostEnd bool
+	// EndsCrashedLog means that its broker has crashed, and that no intact batch follows the offsets at which its marker may have
+	// been. Unlike with AtLostEnd, the log may have other damage too.
+	EndsCrashedLog bool
 	// CommittedElsewhere means that its coordinator or another partition shows a commit, so kafsck recommends the commit instead.
 	CommittedElsewhere bool
 	// AbortedByCoordinator means that its coordinator shows an abort.
@@ -303,9 +306,11 @@ func (t *OpenTransaction) IsUnknown() bool { return !t.CommittedElsewhere && !t.
 // IsProven reports whether other logs prove the outcome.
 func (t *OpenTransaction) IsProven() bool { return !t.IsUnknown() && !t.IsSuggestion }
 
-// NeedsGuess reports whether nothing justifies a command with one outcome. An unproven abort is only justified at a lost end.
+// NeedsGuess reports whether nothing justifies a command with one outcome. An unproven abort is only justified at the end of
+// a log that a crash may have cut.
 func (t *OpenTransaction) NeedsGuess() bool {
-	return !t.AtLostEnd && !t.IsProven() && !t.CommittedElsewhere
+	mayBeCutOff := t.AtLostEnd || t.EndsCrashedLog
+	return !mayBeCutOff && !t.IsProven() && !t.CommittedElsewhere
 }
 
 // IsAtLostEnd reports whether the decision is about a transaction that is AtLostEnd.
