@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
@@ -279,8 +280,11 @@ func (h mishap) logWithAccident(logs []string) string {
 	return logs[i]
 }
 
-// checkModes compares the exit code of each mode with that of sanity-check.
+// checkModes compares the exit code of each mode with that of sanity-check. The modes run at the same time, because beside a
+// running broker, each rereads a damaged batch for a second.
 func (h mishap) checkModes(modes []mode) {
+	var runs sync.WaitGroup
+	defer runs.Wait()
 	ofPartition := 0
 	for _, in := range h.waysToGive() {
 		want, found := cmdtest.ExitAndOutput(h.T, "sanity-check", in.paths...)
@@ -301,10 +305,12 @@ func (h mishap) checkModes(modes []mode) {
 			if m.takesPairs {
 				paths = slices.Repeat(paths, 2)
 			}
-			exit, said := cmdtest.ExitAndOutput(h.T, strings.Replace(m.line, lostOffset, fmt.Sprint(h.offset), 1), paths...)
-			if isPastEnd := exit == 4 && want == 0 && strings.Contains(m.line, lostOffset); exit != want && !isPastEnd {
-				h.Errorf("%s %s exits with %d:\n%s\nbut sanity-check with %d:\n%s", m.line, filepath.Base(paths[0]), exit, said[max(0, len(said)-600):], want, found)
-			}
+			runs.Go(func() {
+				exit, said := cmdtest.ExitAndOutput(h.T, strings.Replace(m.line, lostOffset, fmt.Sprint(h.offset), 1), paths...)
+				if isPastEnd := exit == 4 && want == 0 && strings.Contains(m.line, lostOffset); exit != want && !isPastEnd {
+					h.Errorf("%s %s exits with %d:\n%s\nbut sanity-check with %d:\n%s", m.line, filepath.Base(paths[0]), exit, said[max(0, len(said)-600):], want, found)
+				}
+			})
 		}
 	}
 }
@@ -349,12 +355,15 @@ func TestEveryReaderExitsAsSanityCheck(t *testing.T) {
 	for seed := range fixture.Seeds(t, uint64(len(accidents)*len(situations))) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
+			var topics sync.WaitGroup // unlike t.Parallel, this lets more of them wait than there are cores
+			defer topics.Wait()
+			for _, r := range replays {
+				check := func(t *testing.T) { drawMishap(t, seed, r.topic, &r.record).checkModes([]mode{r.mode}) }
+				topics.Go(func() { t.Run(r.topic, check) })
+			}
 			ordinary := drawMishap(t, seed, "drawn", nil)
 			ordinary.checkModes(modes)
 			ordinary.checkOtherLaws()
-			for _, r := range replays {
-				drawMishap(t, seed, r.topic, &r.record).checkModes([]mode{r.mode})
-			}
 		})
 	}
 }
