@@ -145,8 +145,8 @@ func TestTotalBytes(t *testing.T) {
 	if got := totalBytes([]string{partition.Path}, logdir.Filter{Newest: 1}); got != newest || newest >= all {
 		t.Errorf("newest: %d, want %d of %d", got, newest, all)
 	}
-	log := partition.Segments[0].Log
-	if got := totalBytes([]string{log.Path, log.Path, dir + "/nothing"}, logdir.Filter{Newest: 1}); got != 2*log.Size {
+	older, log := partition.Segments[0].Log, partition.Newest().Log
+	if got := totalBytes([]string{older.Path, log.Path, log.Path, dir + "/nothing"}, logdir.Filter{Newest: 1}); got != 2*log.Size {
 		t.Errorf("files: %d, want %d", got, 2*log.Size)
 	}
 	whole := totalBytes([]string{dir + "/closed"}, logdir.Filter{})

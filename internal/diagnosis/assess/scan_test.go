@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -37,18 +38,22 @@ func TestANewReaderObeysTheSelection(t *testing.T) {
 			p.writeSegment(base, 10)
 		}
 	}
+	future := time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+	if err := os.Chtimes(p.file(20, ".log"), future, future.Add(time.Hour)); err != nil {
+		t.Fatal(err)
+	}
 	for name, c := range map[string]struct {
 		path   string
 		filter logdir.Filter
 		want   int
 	}{
-		"a log dir":            {root, logdir.Filter{}, 90},
-		"a topic":              {root, logdir.Filter{Topic: "a"}, 60},
-		"a partition number":   {root, logdir.Filter{Partitions: []int32{1}}, 30},
-		"the newest segments":  {root, logdir.Filter{Topic: "a", Newest: 1}, 20},
-		"a named partition":    {p.dir, logdir.Filter{Newest: 2}, 20},
-		"a named log":          {p.file(10, ".log"), logdir.Filter{}, 10},
-		"no segment is so new": {p.dir, logdir.Filter{ModifiedSince: time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)}, 0},
+		"a log dir":           {root, logdir.Filter{}, 90},
+		"a topic":             {root, logdir.Filter{Topic: "a"}, 60},
+		"a partition number":  {root, logdir.Filter{Partitions: []int32{1}}, 30},
+		"the newest segments": {root, logdir.Filter{Topic: "a", Newest: 1}, 20},
+		"a named partition":   {p.dir, logdir.Filter{Newest: 2}, 20},
+		"a named log":         {p.file(10, ".log"), logdir.Filter{}, 10},
+		"a recent segment":    {p.dir, logdir.Filter{ModifiedSince: future}, 10},
 	} {
 		if got := countBatches(t, storetest.With(t, store.Options{Filter: c.filter}, c.path)); got != c.want {
 			t.Errorf("%s: got %d batches, want %d", name, got, c.want)

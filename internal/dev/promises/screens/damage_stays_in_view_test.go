@@ -37,7 +37,7 @@ func TestDamageStaysInView(t *testing.T) {
 		"index .":                      `place: +orders-0.0+128\.index`,
 		"index orders-0/00000000000000000128.log": `damaged: `,
 		"dump --only-damaged orders-0":            `place: +orders-0.0+128\.index`,
-		"index --format table orders-0":           `260\.timeindex +3 +0 +0`,
+		"index --format table orders-0":           `260\.timeindex +3 +36 +0 +0`,
 	} {
 		var out bytes.Buffer
 		screen := ui.Screen{Writer: &out, Columns: terminal.Columns, Rows: terminal.Rows}
