@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -188,7 +189,10 @@ func edit(partition string, offset int64, change func(batch []byte)) Do {
 func (c *Cluster) batchAt(partition string, offset int64) (path string, b *recordbatch.Batch) {
 	for _, path := range c.matching(partition + "/*.log") {
 		data := c.Read(path)
-		for b := range recordbatch.NewScanner(bytes.NewReader(data), int64(len(data)), recordbatch.Options{}).Batches() {
+		for b, err := range recordbatch.NewScanner(bytes.NewReader(data), int64(len(data)), recordbatch.Options{}).Batches() {
+			if _, isDamage := errors.AsType[*recordbatch.CorruptError](err); err != nil && !isDamage {
+				c.Fatal(err)
+			}
 			if b != nil && b.BaseOffset() == offset {
 				return path, b
 			}

@@ -30,7 +30,7 @@ func targets(c *Cluster) string {
 		}
 	}
 	for _, err := range s.PathErrors() {
-		all = append(all, "error "+err.(*store.PathError).Path) //nolint:errorlint // PathErrors promises the type
+		all = append(all, "error "+err.(*store.PathError).Path)
 	}
 	return c.Short(strings.Join(all, ", "))
 }

@@ -13,8 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/promises/cmdtest"
@@ -152,15 +150,15 @@ func (d *brokenLogDir) checkSelection(s lawSelection) (hasWorked bool) {
 	return ofLogDir.exit != cmdtest.ExitFailed
 }
 
-func checkSelectionsOf(t *testing.T, command *cobra.Command, seed uint64) {
+func checkSelectionsOf(t *testing.T, command string, hasFlag func(name string) bool, seed uint64) {
 	root := t.TempDir()
 	d := &brokenLogDir{t: t, seed: seed, top: filepath.Join(root, "top"), out: filepath.Join(root, "out")}
 	d.reset()
-	selection := drawLawSelection(seed, command.Flag("newest") != nil)
+	selection := drawLawSelection(seed, hasFlag("newest"))
 	hasWorked := false
 	for _, mode := range modesByFlag {
-		if flag := command.Flag(mode.flag); flag != nil && !flag.Hidden {
-			d.line = command.Name() + " " + mode.args
+		if hasFlag(mode.flag) {
+			d.line = command + " " + mode.args
 			hasWorked = d.checkSelection(selection) || hasWorked
 		}
 	}
@@ -170,19 +168,24 @@ func checkSelectionsOf(t *testing.T, command *cobra.Command, seed uint64) {
 }
 
 func TestASelectionChoosesTheSameFilesHoweverTheyAreNamed(t *testing.T) {
-	commands := slices.DeleteFunc(cmd.NewRootCommand(cmd.Streams{}).Commands(), func(c *cobra.Command) bool {
-		topic, partition := c.Flag("topic"), c.Flag("partition")
-		return topic == nil || topic.Hidden || partition == nil || partition.Hidden
-	})
-	if len(commands) == 0 {
-		t.Fatal("no command has a selection")
-	}
-	for _, command := range commands {
+	selecting := 0
+	for _, command := range cmd.NewRootCommand(cmd.Streams{}).Commands() {
+		hasFlag := func(name string) bool {
+			flag := command.Flag(name)
+			return flag != nil && !flag.Hidden
+		}
+		if !hasFlag("topic") || !hasFlag("partition") {
+			continue
+		}
+		selecting++
 		t.Run(command.Name(), func(t *testing.T) {
 			t.Parallel()
 			for seed := range fixture.Seeds(t, 3) {
-				t.Run(fmt.Sprint(seed), func(t *testing.T) { checkSelectionsOf(t, command, seed) })
+				t.Run(fmt.Sprint(seed), func(t *testing.T) { checkSelectionsOf(t, command.Name(), hasFlag, seed) })
 			}
 		})
+	}
+	if selecting == 0 {
+		t.Fatal("no command has a selection")
 	}
 }
