@@ -278,6 +278,9 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 			w.flush()
 		}
 	}
+	if w.schemaDecoder != nil {
+		w.schemaDecoder.Release()
+	}
 	check.End(w.decoder.Err())
 	w.addFaultsOf(b)
 	return shown

@@ -89,6 +89,9 @@ func (d *Decoder) DecodeValue() *Record {
 	return &d.record
 }
 
+// Release forgets the bytes of the last record. Otherwise each idle worker would keep a batch in memory.
+func (d *Decoder) Release() { d.parts = parts{} }
+
 func (d *sideDecoder) isKey() bool { return d.values != nil }
 
 func (d *sideDecoder) partOf(record *parts) *part {
