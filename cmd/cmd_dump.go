@@ -41,7 +41,7 @@ record instead.
 The format string may contain \n, \r, \t and \xXX. Keys and values are written
 as raw bytes, unless the output is a terminal.
 
--J prints only the records, each as a JSON object like those of kcat -J. Bytes
+-J prints only the records, each as a JSON object, as kcat -J does. Bytes
 that aren't UTF-8 are in base64, and a decoded key or value is a JSON value.
 
 -J and format strings leave out the records of aborted and open transactions,

@@ -150,7 +150,7 @@ func TestEveryStageIsInATierOrOptional(t *testing.T) {
 	slices.Sort(listed)
 	slices.Sort(defined)
 	if !slices.Equal(listed, defined) {
-		t.Errorf("the script defines the stages %v, but those of all and the optional ones are %v", defined, listed)
+		t.Errorf("the script defines the stages %v, but the tier all and optional_stages list %v", defined, listed)
 	}
 	for _, stage := range forAChange {
 		if !slices.Contains(all, stage) {

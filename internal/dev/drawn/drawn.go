@@ -23,7 +23,7 @@ type Cluster struct {
 	*testing.T
 	Root string
 	Dirs []string
-	// Options and Now are those of the run that Open begins. Without a time, it uses the real clock.
+	// Options and Now configure the run that Open begins. Without a time, it uses the real clock.
 	Options store.Options
 	Now     time.Time
 

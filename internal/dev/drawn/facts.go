@@ -22,7 +22,7 @@ func Those(facts ...Fact) string {
 	return strings.Join(texts, ", ")
 }
 
-// Phrases lists those of some phrases that a text has.
+// Phrases lists the given phrases that occur in a text.
 func Phrases(text string, phrases ...string) string {
 	var facts []Fact
 	for _, phrase := range phrases {

@@ -21,12 +21,12 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// This file has the changes to single files. Their paths are those of Cluster.Path.
+// This file has the changes to single files. Cluster.Path resolves their paths.
 
 var shortName = regexp.MustCompile(`^(.*/)?(\d+)(\..*)$`)
 
-// Path returns the path of a file in the log dir. It fills a base offset with zeros, and takes such a name for that of a
-// file in t-0 unless it has a directory. So 2.log means t-0/00000000000000000002.log.
+// Path returns the path of a file in the log dir. It fills a base offset with zeros, and puts such a
+// file into t-0 unless it has a directory. So 2.log means t-0/00000000000000000002.log.
 func (c *Cluster) Path(name string) string {
 	if parts := shortName.FindStringSubmatch(name); parts != nil {
 		if parts[1] == "" {

@@ -46,7 +46,7 @@ func KRaft(replicas ...int32) Change {
 	})
 }
 
-// MetadataVersion appends a record that sets the metadata.version. The level 21 is that of Kafka 3.9.
+// MetadataVersion appends a record that sets the metadata.version. Kafka 3.9 has the level 21.
 func MetadataVersion(level int16) Change {
 	return Do(func(c *Cluster) { c.appendMetadata(cluster.FeatureRecord("metadata.version", level)) })
 }

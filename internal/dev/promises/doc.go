@@ -14,5 +14,5 @@
 //
 // Begin with verdicts/one_verdict_test.go, which requires that every reader exits as sanity-check does. The packages cmdtest
 // and filetest have the helpers that several subjects need. The tests of one command's screens are the scripts in
-// testdata/script, and those of flags, help and signals are in cmd.
+// testdata/script, and the tests of flags, help and signals are in cmd.
 package promises

@@ -30,8 +30,11 @@ func (n namedInUse) supersedes(t *logdir.Target) bool {
 
 // isSetAside reports whether a file or a partition is deleted or unfinished, or is in a -delete, -future or -stray directory.
 func isSetAside(t *logdir.Target) bool {
-	if e := t.File; e != nil && (e.ParsedName.Suffix == logdir.Deleted || e.ParsedName.Suffix == logdir.Cleaned) {
-		return true
+	if t.File != nil {
+		switch t.File.ParsedName.Suffix {
+		case logdir.Deleted, logdir.Cleaned:
+			return true
+		}
 	}
 	return t.Listing().ParsedName.Marker != logdir.NoMarker
 }

@@ -230,7 +230,8 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 		}
 		if !onlyRanges {
 			decoded, selected = w.selects(b, r)
-			if d.decodes() && (d.Limit < 0 || shown < d.leftOfLimit) && !w.excusesDecoding(b, decoded, selected) {
+			isWithinLimit := d.Limit < 0 || shown < d.leftOfLimit
+			if d.decodes() && isWithinLimit && !w.excusesDecoding(b, decoded, selected) {
 				w.countDecoding(r, decoded, selected)
 			}
 			decoded = w.printable(decoded) // drops the decoded contents if the user wants, say, hex or redacted values

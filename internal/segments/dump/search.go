@@ -109,12 +109,18 @@ func (d *logDump) rulesOutBatch(b *recordbatch.Batch) bool {
 // matchKey reports whether a pattern matches a key. A table shows only the fields of an internal topic's record, so ^ and $ also
 // match around those, in every format.
 func (w *renderer) matchKey(p *pattern.Pattern, r *recordbatch.Record, d decoded) bool {
-	return w.match(p, r.Key, w.searchedKey(d), &w.KeyText) || p.IsAnchored && d.hasFields() && p.Match(w.briefKey(d))
+	if w.match(p, r.Key, w.searchedKey(d), &w.KeyText) {
+		return true
+	}
+	return p.IsAnchored && d.hasFields() && p.Match(w.briefKey(d))
 }
 
 // matchValue is the same for a value.
 func (w *renderer) matchValue(p *pattern.Pattern, r *recordbatch.Record, d decoded) bool {
-	return w.match(p, r.Value, w.searchedValue(d), &w.ValueText) || p.IsAnchored && d.hasFields() && p.Match(w.briefValue(d))
+	if w.match(p, r.Value, w.searchedValue(d), &w.ValueText) {
+		return true
+	}
+	return p.IsAnchored && d.hasFields() && p.Match(w.briefValue(d))
 }
 
 // match reports whether a pattern matches a key or a value in any of its forms: decoded with a schema, as it is

@@ -36,7 +36,9 @@ func captureTornFile(f *fault) advice.Step {
 // resort, because it may lose records of which git still has the originals, and git would convert its result again.
 func stopConversion(f *fault) advice.Step {
 	explanation, _ := finding.Explain(finding.LogTextConverted)
-	inGit, fromOriginals, withoutOriginals := explanation.Next[0], explanation.Next[1], explanation.Next[2]
+	inGit := explanation.Next[0]
+	fromOriginals := explanation.Next[1]
+	withoutOriginals := explanation.Next[2]
 	lastResort := seeRepairPlan
 	if f.place == inCopy {
 		lastResort = healConvertedLogs

@@ -296,7 +296,7 @@ func TestTheQuorumOfAController(t *testing.T) {
 	}.check(t, mismatches)
 }
 
-// The metadata.version 21 is that of Kafka 3.9.
+// Kafka 3.9 has the metadata.version 21.
 func TestTheReleaseOfANode(t *testing.T) {
 	const mismatch = "release-mismatch"
 	lowered := With{MetadataVersion(22), MetadataVersion(21)}

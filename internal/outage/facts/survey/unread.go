@@ -112,7 +112,8 @@ func IsOutdated(s *store.Store, digest *inventory.Broker) bool {
 		}
 		registered := metadata.Brokers[digest.Node]
 		// A broker is fenced again after a controlled shutdown, but that flag stays set and shows that it has run.
-		return registered.Epoch > digest.MetadataOffset && (!registered.Fenced || registered.InControlledShutdown)
+		hasRun := !registered.Fenced || registered.InControlledShutdown
+		return registered.Epoch > digest.MetadataOffset && hasRun
 	})
 }
 
