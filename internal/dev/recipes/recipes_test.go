@@ -19,7 +19,7 @@ import (
 )
 
 // promtool is built from its module, without the clients for all clouds.
-const promtool = "github.com/prometheus/prometheus/cmd/promtool@v0.316.0"
+const promtool = "github.com/prometheus/prometheus/cmd/promtool@v0.317.1"
 
 // quickBuild takes the place of go for building a large tool.
 var quickBuild = filepath.Join(fixture.Root(), "..", ".ci", "quick-build")
