@@ -32,19 +32,15 @@ func captureTornFile(f *fault) advice.Step {
 	return step
 }
 
-// stopConversion returns the step for converted line endings, which are the steps of that finding. A repair is only the last
-// resort, because it may lose records of which git still has the originals, and git would convert its result again.
+// stopConversion returns the step for converted line endings. A repair is only the last resort, because it may lose
+// records of which git still has the originals, and git would convert its result again.
 func stopConversion(f *fault) advice.Step {
-	explanation, _ := finding.Explain(finding.LogTextConverted)
-	inGit := explanation.Next[0]
-	fromOriginals := explanation.Next[1]
-	withoutOriginals := explanation.Next[2]
 	lastResort := seeRepairPlan
 	if f.place == inCopy {
 		lastResort = healConvertedLogs
 	}
-	step := because("a program has converted the line endings in these files", advice.Do(inGit.Do))
-	step.More = []advice.Step{advice.Do(fromOriginals.Do), lastResort(f).WithInstruction(withoutOriginals.Do)}
+	step := because("a program has converted the line endings in these files", advice.Do(finding.StopGitConversion))
+	step.More = []advice.Step{advice.Do(finding.CopyOriginalsAgain), lastResort(f).WithInstruction(finding.CorrectConvertedBatches)}
 	return step
 }
 
