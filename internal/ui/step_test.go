@@ -38,3 +38,19 @@ next: (A) mount the disk
 		t.Error(got)
 	}
 }
+
+func TestNoLossFollowsANextStepWithoutACommand(t *testing.T) {
+	restore := advice.Change("restore it", advice.Run("b"))
+	giveUp := advice.Change("give up", advice.Kafsck("repair", "--apply").With(advice.AcceptLoss("t-0")...))
+	const want = `Take the first choice that applies, while the broker is stopped:
+(A) Mount the disk.
+(B) Restore it:
+  b
+(C) Give up:
+  kafsck repair --apply --accept-loss t-0
+next: begin with (A), because a later choice gives up records`
+	step := advice.Do("mount the disk").Or(restore, giveUp)
+	if got := strings.Join(New(io.Discard, io.Discard, Options{}).NextLines(step), "\n"); got != want {
+		t.Error(got)
+	}
+}
