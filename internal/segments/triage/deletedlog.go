@@ -157,10 +157,7 @@ func replacementOf(logDir *logdir.Dir, deleted []logdir.DeletedLog) string {
 	for _, log := range deleted {
 		partition := filepath.Base(filepath.Dir(log.Place))
 		if path := filepath.Join(logDir.Path, partition); p == nil || p.Path != path {
-			p, _ = logDir.FS().Partition(path) // the whole directory may be gone
-		}
-		if p == nil {
-			continue
+			p, _ = logDir.FS().Partition(path) // the listing is empty if the whole directory is gone
 		}
 		for _, former := range p.FormerLogs() {
 			if former.ParsedName.BaseOffset == log.BaseOffset {

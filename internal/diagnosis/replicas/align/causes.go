@@ -185,10 +185,9 @@ func (v *seamCauses) cleanerKnown(at *seam) bool {
 func (v *seamCauses) catchesUp(replica int) bool {
 	// These are the replica's signs of compaction above every cleaner checkpoint. signs.last is 620 in the example.
 	signs := v.cleaners.beyondCheckpoints[replica]
-	r := &v.partition.Replicas[replica]
-	activeSegmentCompacted := signs.proveCompaction() && signs.last >= r.newestBase()
+	// This includes the replica itself, so the last sign must be in its active segment.
 	hasLaterSegment := func(o Replica) bool { return o.newestBase() > signs.last }
-	return activeSegmentCompacted && !slices.ContainsFunc(v.partition.Replicas, hasLaterSegment)
+	return signs.proveCompaction() && !slices.ContainsFunc(v.partition.Replicas, hasLaterSegment)
 }
 
 // tombstonesFit reports whether expired tombstones can explain this number of missing keys. Each
