@@ -2,6 +2,7 @@ package triage_test
 
 import (
 	"cmp"
+	"encoding/hex"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -160,17 +161,24 @@ func TestWhyALogDirNeedsAStep(t *testing.T) {
 		{"a deleted partition would go too", "ab", With{Tear(1), unflushed, Has("u-0", "a"), Suffix(Deleting, "u-0"), Append("1.snapshot", "x")}, "removes deleted partitions"},
 		{"a lost end", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "newest records"},
 		{"a lost end and an older index", "ab|c", With{Cut(2), Empty("2.*index"), Remove("3.snapshot"), RecoveryPoint(2), wrongIndex("t-0", 0)}, "newest records"},
+		{"a lost end and the newest snapshot", "ab", With{Cut(1), unflushed, HighWatermark(2), Write("1.snapshot", "x")}, "newest records"},
+		{"an older index and the newest snapshot", "ab|c", With{wrongIndex("t-0", 0), Append("3.snapshot", "x")}, "only indexes and snapshots"},
 		{"all logs are missing", "ab", With{Stopped, Remove("0.log")}, "gitignore"},
 		{"another partition has its log", "ab", With{Stopped, Remove("0.log"), Has("u-0", "a")}, ""},
 		{"only a partition was named", "ab", With{Stopped, Corrupt(0), Given("t-0")}, "whole log dir"},
-	}.Check(t, says("cuts off", "repairs this", "removes deleted partitions", "newest records", "gitignore", "whole log dir"))
+	}.Check(t, says("cuts off", "repairs this", "removes deleted partitions", "newest records", "only indexes and snapshots", "gitignore", "whole log dir"))
 }
+
+// loose gives only the first log, under another name and outside any partition.
+func loose(name string) Change {
+	return With{Mkdir("../loose"), Rename("0.log", "../loose/"+name), Given("../loose/" + name)}
+}
+
+// garbageAtEnd follows the batches of the first log.
+var garbageAtEnd = Append("0.log", batchtest.Noise(1, 500))
 
 // No broker uses a copy, so kafsck repair doesn't handle it.
 func TestTheStepForACopy(t *testing.T) {
-	loose := func(name string) Change {
-		return With{Mkdir("../loose"), Rename("0.log", "../loose/"+name), Given("../loose/" + name)}
-	}
 	undecodable := batchtest.NewBatch(0, 1, batchtest.KV("k", "v"))
 	undecodable.Records[0].OffsetDelta = 5
 	Rows{
@@ -178,12 +186,14 @@ func TestTheStepForACopy(t *testing.T) {
 		{"a damaged record", "a|b", With{Write("0.log", undecodable.Encode()), copied}, "salvage 0/t-0 --decode --out-dir OUT"},
 		{"the only batch is damaged", "a", With{Corrupt(0), copied}, "salvage 0/t-0 --heal --out-dir OUT"},
 		{"another log has batches", "a|b", With{Corrupt(0), copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"one of two logs has only garbage", "a|b", With{Empty("0.*"), garbageAtEnd, copied}, "salvage 0/t-0 --out-dir OUT"},
 		{"two partitions are damaged", "a", With{Corrupt(0), Copy("t-0", "u-0"), Copied}, "salvage 0/t-0 0/u-0 --out-dir OUT"},
 		{"the end is torn", "ab", With{Tear(1), copied}, "capture the file"},
 		{"the end is zeros", "ab", With{Zeros("0.log", 5000), copied}, "capture the file"},
 		{"a log was saved as text", "a", With{savedAsUTF16, copied}, "copy the original"},
 		{"a log is missing", "ab|cd", With{Remove("0.log"), copied}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
 		{"it was renamed", "ab|cd", With{Suffix(".bak", "0.log"), copied}, "explain records-missing"},
+		{"the only log was renamed", "ab", With{Suffix(".bak", "0.log"), copied}, "explain records-missing"},
 		{"the only log is empty", "ab", With{Empty("0.log"), copied}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
 		{"all logs are missing", "ab|cd", With{Remove("t-0/*.log"), copied}, "put the missing"},
 		{"an empty log is missing", "", With{Remove("0.log"), copied}, "put the missing"},
@@ -195,8 +205,55 @@ func TestTheStepForACopy(t *testing.T) {
 		{"a loose log with another extension", "ab", With{Corrupt(1), loose("capture.bin")}, "salvage --carve loose/capture.bin --out-dir OUT"},
 		{"its only batch is damaged", "a", With{Corrupt(0), loose("capture.log")}, "capture the file"},
 		{"it has only garbage", "a", With{Write("0.log", batchtest.Noise(1, 500)), loose("capture.log")}, "if it is"},
+		{"the garbage follows batches", "ab", With{garbageAtEnd, loose("capture.log")}, "salvage loose/capture.log --out-dir OUT"},
 		{"a copy in an archive", "ab", With{Corrupt(0), Copied, Archived}, "capture the files"},
 	}.Check(t, afterCheck)
+}
+
+// kafsck salvage would merge loose logs into one partition, although they may be unrelated.
+func TestWhenTheStepForALooseLogMustBeRepeated(t *testing.T) {
+	Rows{
+		{"it has two faults", "abc", With{Corrupt(0), garbageAtEnd, loose("a.log")}, ""},
+		{"another loose log is damaged too", "ab", With{Corrupt(0), Copy("0.log", "../loose/b.log"), loose("a.log"), Given("../loose/a.log", "../loose/b.log")}, "repeat that"},
+		{"the other log is in a partition", "ab", With{Corrupt(0), Copy("t-0", "../u-0"), loose("a.log"), Given("../loose/a.log", "../u-0")}, ""},
+	}.Check(t, says("repeat that"))
+}
+
+// kafsck salvage copies a batch with a right checksum as it is, unless it decodes the records.
+func TestWhenSalvageMustDecode(t *testing.T) {
+	for _, row := range []struct {
+		code     finding.Code
+		severity finding.Severity
+		want     string
+	}{
+		{finding.RecordUndecodable, finding.Error, "--decode"},
+		{finding.RecordUndecodable, finding.Warning, ""},
+		{finding.BatchCRCMismatch, finding.Error, ""},
+	} {
+		if got := triage.SalvageFlags([]*finding.Finding{{Code: row.code, Severity: row.severity}}).Line(); got != row.want {
+			t.Errorf("the %s %s: got %q, want %q", row.severity, row.code, got, row.want)
+		}
+	}
+}
+
+func TestTheStepForPastedText(t *testing.T) {
+	pasted := Do(func(c *Cluster) {
+		c.Apply(Write("../pasted.txt", hex.EncodeToString(c.Read(c.Path("0.log")))), Given("../pasted.txt"))
+	})
+	Rows{
+		{"it ends inside a batch", "ab", With{Tear(1), pasted}, "paste all bytes"},
+		{"a batch is damaged", "ab", With{Corrupt(1), pasted}, "check that the"},
+		{"the damage is in a log dir beside it", "ab", With{pasted, Corrupt(0), Stopped, Given(".", "../pasted.txt")}, "repair 0"},
+	}.Check(t, afterCheck)
+}
+
+// An archiver reads the files of a running broker one after the other, so those of the newest segment may disagree.
+func TestWhenTheStepForAnArchiveBlamesTheCopying(t *testing.T) {
+	Rows{
+		{"the newest index is wrong", "ab", With{wrongIndex("t-0", 0), Archived}, "copy of a running broker"},
+		{"the broker was stopped", "ab", With{wrongIndex("t-0", 0), Stopped, Archived}, ""},
+		{"the note about a lost end already says so", "ab", With{Cut(1), unflushed, HighWatermark(2), Archived}, ""},
+	}.Check(t, says("copy of a running broker"))
 }
 
 // savedAsUTF16 converts the first log as a redirection in PowerShell does.
@@ -260,10 +317,14 @@ func TestTheStepForIndexes(t *testing.T) {
 		{"its log has lost records", "abc", With{Stopped, Cut(1), Given("0.index")}, "repair 0"},
 		{"the disk is read-only", "ab", With{wrong, readOnly}, "rebuild-index --only-damaged --out-dir OUT 0/t-0"},
 		{"another node has the topic's interval", "ab", With{wrong, otherInterval}, rebuildInPlace + "--interval 0 0/t-0"},
+		{"another topic needs no such flag", "ab", With{wrong, otherInterval, alsoIn("u-0"), On("1", Topic("u", 0))}, rebuildInPlace + "--interval 0 0/t-0 && kafsck " + rebuildInPlace + "0/u-0"},
+		{"that keeps four partitions from sharing their log dir", "ab", With{wrong, otherInterval, alsoIn("u-0", "v-0", "w-0"), On("1", Topic("u", 0), Topic("v", 0), Topic("w", 0))}, rebuildInPlace + "--interval 0 0/t-0 && kafsck " + rebuildInPlace + "0/u-0 0/v-0 0/w-0"},
+		{"the command gets that node's metadata", "ab", With{wrong, otherInterval, Do(func(c *Cluster) { c.Options.Metadata = c.Path("../1") })}, rebuildInPlace + "--metadata 1 0/t-0"},
 		{"its own metadata has it", "ab", With{wrong, interval, Voters(0)}, rebuildInPlace + "0/t-0"},
 		{"recovery rebuilds it anyway", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
 		{"it was copied out and renamed", "ab", With{wrong, Copy("0.log", "../x/capture.log"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, rebuildInPlace + "x/capture.log"},
 		{"it was copied without its log", "ab", With{Append("0.index", "x"), Remove("0.log"), Copied, Given("0.index")}, "put the missing"},
+		{"no rebuild is possible without the renamed log", "ab", With{Append("0.index", "x"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, "explain index-size"},
 	}.Check(t, afterCheck)
 }
 
@@ -277,6 +338,7 @@ func TestWhatTheStepForIndexesAdds(t *testing.T) {
 		{"it is missing in a copy", "ab", With{Remove("0.index"), copied}, "create the missing"},
 		{"a copy lacks an aborted transaction", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint"), copied}, "DeleteRecords"},
 		{"its epochs show where it starts", "A-", With{noTxnIndex, copied}, ""},
+		{"a broker's log lacks that transaction", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint", LogStarts), Stopped}, "stop the broker"},
 	}.Check(t, says("stop the broker", "create the missing", "startup would also", "DeleteRecords"))
 }
 
@@ -298,11 +360,30 @@ func TestTheStepForABadSector(t *testing.T) {
 	}
 }
 
+func TestWhatToSaveFromAFailingDisk(t *testing.T) {
+	Rows{
+		{"a broker's partition", "ab", nil, "salvage 0/t-0 --out-dir OUT, then replace the disk"},
+		{"a copy of one", "ab", With{copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"a log in another folder", "ab", With{Rename("t-0", "saved"), Copied, Given("saved")}, "salvage 0/saved/0.log --out-dir OUT"},
+	}.Check(t, func(c *Cluster) string {
+		logs, err := filepath.Glob(c.Path("*/0.log"))
+		c.Must(err)
+		s := storetest.WithFailingFile(c.T, logs[0], c.Dirs...)
+		_, err = sanity.In(s).Check(c.Context(), sanity.Options{}, func(*finding.Finding) error { return nil })
+		c.Must(err)
+		step := triage.ForFailingDisk(s)
+		return Those(If(true, gist(c, step)), If(strings.Contains(wording(step), "replace the disk"), "then replace the disk"))
+	})
+}
+
 func TestLogsThatHaveLostTheirEndsInACrash(t *testing.T) {
 	Rows{
 		{"a torn batch", "ab", With{Tear(1), unflushed}, "[0/t-0]"},
 		{"a torn batch after a shutdown", "ab", With{Tear(1), Stopped}, "[]"},
 		{"it has lost flushed records too", "abc", With{Tear(1), Checkpointed(3)}, "[]"},
+		{"whole batches that were acknowledged", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "[0/t-0]"},
+		{"zeros in place of an unflushed batch", "ab", With{Zero(1), unflushed}, "[0/t-0]"},
+		{"zeros in place of a flushed batch", "ab", With{Zero(1)}, "[]"},
 		{"preallocated zeros", "a", With{Zeros("0.log", 1<<20-573)}, "[]"},
 		{"another fault", "ab", With{Corrupt(0)}, "[]"},
 	}.Check(t, func(c *Cluster) string {
@@ -316,6 +397,7 @@ func TestUncheckedPartitions(t *testing.T) {
 	Rows{
 		{"meta.properties is intact", "a", With{KRaft(0)}, ""},
 		{"it is damaged", "a", damaged, "whether partitions are missing"},
+		{"the directory has none", "a", With{KRaft(0), Remove("meta.properties")}, ""},
 		{"a listed partition is gone too", "a", With{damaged, Remove("t-0")}, "whether partitions are missing, such as t-0"},
 		{"ZooKeeper needs no id for that", "a", With{Write("meta.properties", "version=x"), Config("broker.id=0 zookeeper.connect=h:1", "0")}, ""},
 		{"only a partition was named", "a", With{damaged, Given("t-0")}, ""},
@@ -339,6 +421,15 @@ func TestWhatTheRulesHide(t *testing.T) {
 		got := Those(If(found != nil, "shown"), If(!result.Tally.AfterTable(false).IsZero(), "hidden errors"), If(len(result.Absent) > 0, "absent"))
 		if got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+// A table only counts the findings, so showing them comes before showing the hidden ones.
+func TestTheStepAfterATable(t *testing.T) {
+	for hasFaults, want := range map[bool]string{true: "without --format table", false: "without --only and --ignore"} {
+		if step := (triage.Tally{HiddenErrors: 1}).AfterTable(hasFaults); !strings.Contains(step.Instruction, want) {
+			t.Errorf("the table has faults: %t, and the step is %q", hasFaults, step.Instruction)
 		}
 	}
 }
@@ -371,6 +462,24 @@ func TestTheStepAfterADump(t *testing.T) {
 		"nothing is wrong":        {triage.DumpEnd{IfUndamaged: hint}, "read the rest"},
 		"it has met damage":       {triage.DumpEnd{IfUndamaged: hint, Findings: damage}, "repair 0"},
 		"it has printed an error": {triage.DumpEnd{IfUndamaged: hint, HasFailed: true, PrintedError: true}, ""},
+	} {
+		if got := gist(c, row.end.Next(c.Open())); got != row.want {
+			t.Errorf("%s: got %q, want %q", name, got, row.want)
+		}
+	}
+}
+
+// The copy lacks a log. A dump is no check, so it only advises about that if nothing else explains why it fails.
+func TestWhenADumpAdvisesAboutAMissingLog(t *testing.T) {
+	c := Changed(t, "ab|c", Remove("2.log"), copied)
+	c.Options.Scope = store.Scope{Logs: true, Selects: true}
+	for name, row := range map[string]struct {
+		end  triage.DumpEnd
+		want string
+	}{
+		"it fails without an error": {triage.DumpEnd{HasFailed: true}, "put the missing"},
+		"it has printed an error":   {triage.DumpEnd{HasFailed: true, PrintedError: true}, ""},
+		"it doesn't fail":           {triage.DumpEnd{}, ""},
 	} {
 		if got := gist(c, row.end.Next(c.Open())); got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)

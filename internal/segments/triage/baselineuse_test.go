@@ -40,6 +40,7 @@ func TestWhatBecomesOfABaseline(t *testing.T) {
 		{"the index's log is unreadable", all, findings{log, at(finding.IOError, "in/b-0/0.log")}, "", ""},
 		{"its directory is unreadable", all, findings{log, at(finding.IOError, "in/b-0")}, finding.IOError, ""},
 		{"new damage elsewhere", all, findings{log, at(finding.LogGarbage, "in/d-0/0.log")}, "", "0.index"},
+		{"a copy of the log has the same damage", all, findings{log, index, at(log.Code, "in/d-0/0.log")}, "", ""},
 		{"only one partition was named", extentOfRun{paths: []string{"in/a-0"}}, findings{log}, "", ""},
 		{"a named log was repaired", extentOfRun{paths: []string{log.File}}, nil, "", "0.log unused outside"},
 		{"a topic was chosen", extentOfRun{paths: all.paths, filter: logdir.Filter{Topic: "b"}}, nil, "", "0.index unused"},

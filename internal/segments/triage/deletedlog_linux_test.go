@@ -2,11 +2,16 @@ package triage_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/advice"
 	"github.com/kafsck/kafsck/internal/segments/triage"
+	"github.com/kafsck/kafsck/internal/segments/triage/faults"
 )
 
 var (
@@ -32,10 +37,13 @@ func TestDeletedLogsWithoutAFinding(t *testing.T) {
 		{"it is the oldest one", "ab|cd|e", With{hasLogsOpen, Remove("0.log")}, "start the rescue, on purpose"},
 		{"a program has compressed it", "ab|cd|e", With{deleted, Write("2.log.gz", "x")}, "start the rescue, whatever wrote"},
 		{"it has compressed another log", "ab|cd|e", With{deleted, Write("0.log.gz", "x")}, "start the rescue"},
+		{"it has compressed that of a second partition", "ab|cd|e", With{Has("u-0", "a"), RunningWith("?-0/*.log"), Remove("2.log", "u-0/0.log"), Write("u-0/0.log.gz", "x")}, "start the rescue, whatever wrote"},
 		{"the whole directory is gone", "ab|cd|e", With{Has("u-0", "a"), hasLogsOpen, Remove("t-0")}, "start the rescue"},
 		{"a complete copy has replaced it", "ab|cd|e", With{hasLogsOpen, Copy("2.log", "../x"), Rename("../x", "2.log")}, ""},
 		{"only another partition was named", "ab|cd|e", With{Has("u-0", "a"), deleted, Given("u-0")}, ""},
 		{"the log dir was wiped", "ab|cd|e", With{hasLogsOpen, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
+		{"the system doesn't show what its broker has open", "ab|cd|e", With{Running, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
+		{"its logs were only moved away", "ab|cd|e", With{hasLogsOpen, Rename("t-0", "../t-0"), Remove("*-checkpoint", "meta.properties")}, ""},
 		{"a stopped broker's log dir was wiped", "ab|cd|e", With{Remove("*")}, ""},
 	}.Check(t, rescue(func(*Cluster) []*finding.Finding { return nil }))
 }
@@ -56,20 +64,72 @@ func TestDeletedLogsWithALoss(t *testing.T) {
 		{"the broker has the log open", "ab|cd|e", With{Has("u-0", "a"), deleted, Given("u-0")}, "start the rescue"},
 		{"the broker is stopped", "ab|cd|e", With{Remove("2.log")}, ""},
 		{"it doesn't have the log open", "ab|cd|e", With{Remove("2.log"), hasLogsOpen}, ""},
+		{"the system doesn't show what it has open", "ab|cd|e", With{Remove("2.log"), Running}, "start the rescue, seems to be gone"},
+		{"the log is back in its place", "ab|cd|e", With{hasLogsOpen}, ""},
 		{"somebody has moved the log", "ab|cd|e", With{hasLogsOpen, Mkdir("../x"), Rename("2.log", "../x/2.log")}, "move the files back"},
 		{"an archive of the running broker lacks it", "ab|cd|e", With{Remove("2.log"), Packed()}, "start the rescue, seems to be gone"},
 		{"the archive lacks the directory", "ab|cd|e", With{Has("u-0", "a"), Remove("t-0"), Packed()}, "start the rescue"},
+		{"that archive is of a stopped broker", "ab|cd|e", With{Has("u-0", "a"), Remove("t-0"), Stopped, Archived}, ""},
 		{"the archiver may have skipped all files", "ab|cd|e", With{Remove("t-0/*"), Packed()}, "check its own files"},
 	}.Check(t, rescue(loss(finding.Error, "2.log", -1)))
 	Rows{{"the loss in an archive is only possible", "ab|cd|e", With{Remove("2.log"), Packed()}, "check its own files"}}.Check(t, rescue(loss(finding.Warning, "2.log", -1)))
 	Rows{{"it is only a note", "ab|cd|e", With{Remove("2.log"), Packed()}, ""}}.Check(t, rescue(loss(finding.Info, "2.log", -1)))
 	Rows{
 		{"the log before them was cut", "ab..|e", With{Packed()}, ""},
+		{"a log for the range exists", "ab|cd|e", With{Packed()}, ""},
+		{"a running broker has the cut log open", "ab..|e", With{hasLogsOpen}, ""},
+		{"it may have a deleted original open instead", "ab..|e", With{Running}, "start the rescue, seems to be gone"},
 		{"the range begins with a deleted log", "ab|cd|e", With{Remove("2.log"), Packed()}, "start the rescue, seems to be gone"},
 		{"the range ends with a deleted log", "ab.|d|e", With{Remove("3.log"), Packed()}, "start the rescue, seems to be gone"},
 		{"a later log is deleted", "ab..|e|f", With{Remove("4.log"), Packed()}, ""},
 		{"an earlier log is deleted", "a|b..|e", With{Remove("1.log"), Packed()}, ""},
 	}.Check(t, rescue(loss(finding.Error, "0.log", 573)))
+}
+
+// The system doesn't show what the broker has open, so the finding decides.
+func TestWhichFindingsCallForARescue(t *testing.T) {
+	reportedRows{
+		{"a missing log", With{Running, Remove("0.log")}, reports{fault(finding.RecordsMissing, "0.log")}, "start the rescue"},
+		{"the baseline has that loss", With{Running, Remove("0.log")}, reports{fault(finding.RecordsMissing, "0.log").with(finding.Detail{Baseline: true})}, ""},
+		{"the newest indexes have no log", With{Running, Remove("2.log")}, reports{warning(finding.FileOrphan, "2.index")}, "start the rescue"},
+		{"older ones can outlive their log", With{Running, Remove("0.log")}, reports{warning(finding.FileOrphan, "0.index")}, ""},
+		{"an archive has an emptied log", With{Empty("0.log"), Packed()}, reports{fault(finding.RecordsMissing, "../packed.tar/0/t-0/0.log").atByte(0)}, ""},
+	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "start the rescue") })
+}
+
+// A copy that cp -al has made shares .lock with the log dir, so it seems to have a running broker too.
+func TestTheStepForAHardLinkedCopy(t *testing.T) {
+	linked := Do(func(c *Cluster) {
+		c.Apply(Copy(".", "../copy"), Remove("../copy/.lock", "../copy/t-0/0.log"), Given("../copy"))
+		c.Must(os.Link(c.Path(".lock"), c.Path("../copy/.lock")))
+	})
+	lost := reports{fault(finding.RecordsMissing, "../copy/t-0/0.log")}
+	reportedRows{
+		{"only the copy lacks a log", With{linked, hasLogsOpen}, lost, "without hard links"},
+		{"the broker's own log dir needs a rescue", With{linked, hasLogsOpen, Remove("0.log")}, lost, "start the rescue"},
+	}.check(t, func(c *Cluster, step advice.Step) string {
+		if strings.Contains(step.Line(), c.Path("../copy")) {
+			c.Errorf("the command names the copy: %s", step.Line())
+		}
+		return Phrases(wording(step), "without hard links", "start the rescue")
+	})
+}
+
+// The list has a damaged batch in t-0, a loss in u-0 and a loss in t-0. The result is the file of its first fault.
+func TestWhichFaultComesFirstBesideADeletedLog(t *testing.T) {
+	Rows{
+		{"the broker has the deleted log of t-0 open", "ab|cd|e", deleted, "0/t-0/2.log"},
+		{"the system doesn't show which log is deleted", "ab|cd|e", With{Running, Remove("2.log")}, "0/u-0/0.log"},
+		{"the broker is stopped", "ab|cd|e", With{Remove("2.log")}, "0/t-0/0.log"},
+	}.Check(t, func(c *Cluster) string {
+		var list []faults.Fault
+		for _, f := range findingsOf(c, reports{fault(finding.BatchCRCMismatch, "0.log"), fault(finding.RecordsMissing, "u-0/0.log"), fault(finding.RecordsMissing, "2.log")}) {
+			f.DirName = filepath.Base(filepath.Dir(f.File))
+			list = append(list, faults.Fault{f})
+		}
+		triage.PutDeletedLogFirst(c.Open(), list)
+		return c.Short(list[0].Lead().File)
+	})
 }
 
 func TestBeforeStoppingABroker(t *testing.T) {

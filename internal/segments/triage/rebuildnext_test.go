@@ -50,6 +50,7 @@ func TestTheStepAfterADryRun(t *testing.T) {
 		{"it is in an archive", "ab", With{wrong, Archived}, "run kafsck rebuild-index"},
 		{"recovery rebuilds it", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
 		{"a crash has torn the log", "ab", With{Tear(1), unflushed}, "status 0"},
+		{"a crash has zeroed its end", "ab", With{Zero(1), unflushed}, "status 0"},
 		{"a log is damaged", "ab|cd", With{Stopped, Corrupt(0)}, "repair 0"},
 		{"a log has lost records", "abc|d", With{Stopped, Cut(1)}, "repair 0"},
 		{"the release is too old", "ab", With{Stopped, Release(0, 10)}, "install the Kafka"},
@@ -127,4 +128,31 @@ func TestTheStepForWhatARebuildHasLeftOut(t *testing.T) {
 		after := runRebuild(c, rebuild.Options{})
 		return gist(c, triage.ForLeftOutOfRebuild(after.Store, after.Coverage))
 	})
+}
+
+// Not all damage that stops a rebuild comes with a finding.
+func TestTheStepForADamagedLogWithoutAFinding(t *testing.T) {
+	c := Changed(t, "ab", Stopped)
+	for log, want := range map[string]string{
+		"0.log": "status --full 0/t-0",
+		"t-0/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA.log": "sanity-check 0/t-0", // no broker starts from a remote segment
+	} {
+		totals := triage.NewRebuildTotals(new(rebuild.Options))
+		totals.Add(&rebuild.Plan{Log: c.Path(log), Err: rebuild.ErrDamaged})
+		after := triage.AfterRebuild{Totals: totals, Run: triage.RebuildRun{LogDamaged: true}, Store: c.Open()}
+		if got := gist(c, after.Next()); got != want {
+			t.Errorf("%s: got %q, want %q", log, got, want)
+		}
+	}
+}
+
+// kafsck unpacks an archive elsewhere, so it doesn't matter whether the archive's own disk is writable.
+func TestAnArchiveOnAReadOnlyDiskCountsAsAnArchive(t *testing.T) {
+	after := runRebuild(Changed(t, "ab", Stopped, readOnly), rebuild.Options{})
+	for _, fromArchive := range []bool{false, true} {
+		run := after.Totals.Run(after.Store, after.Coverage, false, fromArchive)
+		if run.Archived != fromArchive || run.ReadOnly == fromArchive {
+			t.Errorf("from an archive: %t, and the run is %+v", fromArchive, run)
+		}
+	}
 }

@@ -19,17 +19,18 @@ type report struct {
 	code     finding.Code
 	severity finding.Severity
 	file     string
+	position int64
 	detail   finding.Detail
 }
 
 func fault(code finding.Code, file string) report {
-	return report{code: code, severity: finding.Error, file: file}
+	return report{code: code, severity: finding.Error, file: file, position: -1}
 }
 func warning(code finding.Code, file string) report {
-	return report{code: code, severity: finding.Warning, file: file}
+	return report{code: code, severity: finding.Warning, file: file, position: -1}
 }
 func note(code finding.Code, file string) report {
-	return report{code: code, severity: finding.Info, file: file}
+	return report{code: code, severity: finding.Info, file: file, position: -1}
 }
 
 func (r report) with(detail finding.Detail) report {
@@ -37,7 +38,21 @@ func (r report) with(detail finding.Detail) report {
 	return r
 }
 
+func (r report) atByte(position int64) report {
+	r.position = position
+	return r
+}
+
 type reports = []report
+
+func findingsOf(c *Cluster, reported reports) (all []*finding.Finding) {
+	for _, r := range reported {
+		f := at(c, r.code, r.severity, r.file)
+		f.Position, f.Detail = r.position, r.detail
+		all = append(all, f)
+	}
+	return all
+}
 
 // reportedRows are about a broker that has crashed. Its t-0 has the logs 0.log and 2.log, with two batches each.
 type reportedRows []struct {
@@ -51,13 +66,7 @@ func (rows reportedRows) check(t *testing.T, ask func(*Cluster, advice.Step) str
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			c := Changed(t, "ab|cd", row.changes)
-			var all []*finding.Finding
-			for _, r := range row.findings {
-				f := at(c, r.code, r.severity, r.file)
-				f.Detail = r.detail
-				all = append(all, f)
-			}
-			if got := ask(c, triage.Next(c.Open(), all)); got != row.want {
+			if got := ask(c, triage.Next(c.Open(), findingsOf(c, row.findings))); got != row.want {
 				t.Errorf("got %q, want %q", got, row.want)
 			}
 		})
@@ -73,6 +82,7 @@ func TestTheStepForFindingsOfACopy(t *testing.T) {
 	reportedRows{
 		{"a node refuses a metadata record", metadata, reports{fault(finding.MetadataReference, MetadataLog)}, "status LOGDIR"},
 		{"it can't decode one", metadata, reports{fault(finding.RecordUndecodable, MetadataLog)}, "status LOGDIR"},
+		{"salvage can drop such a record from a topic", With{copied}, reports{fault(finding.RecordUndecodable, "0.log").atByte(573)}, "salvage 0/t-0 --decode --out-dir OUT"},
 		{"the metadata has a gap", metadata, reports{fault(finding.MetadataGap, MetadataLog)}, "status LOGDIR"},
 		{"salvage can't merge metadata logs", metadata, reports{fault(finding.RecordsMissing, MetadataLog)}, "explain records-missing"},
 		{"nor folders without a partition's name", nameless, reports{fault(finding.RecordsMissing, "../saved/0.log")}, "explain records-missing"},
@@ -85,20 +95,60 @@ func TestTheStepForFindingsOfACopy(t *testing.T) {
 		{"it is read-only", With{Write("t-0/x.log", ""), copied, readOnly}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
 		{"it is no part of a segment", With{Write("t-0/x.txt", ""), copied}, reports{fault(finding.FileName, "t-0/x.txt")}, "explain file-name"},
 		{"the name has an offset", With{copied}, reports{fault(finding.FileName, "0.index")}, "explain file-name"},
+		{"the fault isn't in the name", With{Write("t-0/x.log", ""), copied}, reports{fault(finding.OwnerMismatch, "t-0/x.log")}, "explain owner-mismatch"},
 		{"a file wasn't read", With{copied}, reports{warning(finding.FileUnread, "0.log")}, "sanity-check 0/t-0/0.log"},
 	}.check(t, gist)
+}
+
+func TestWhatSalvageGetsOfACopy(t *testing.T) {
+	damaged := func(file string) reports { return reports{fault(finding.BatchCRCMismatch, file).atByte(573)} }
+	lost := reports{fault(finding.RecordsMissing, "0.log").atByte(0)}
+	reportedRows{
+		{"a segment stands for its partition", With{copied}, damaged("0.log"), "salvage 0/t-0 --out-dir OUT"},
+		{"a log without a segment's name stands alone", With{Rename("0.log", "t-0/x.log"), copied}, damaged("t-0/x.log"), "salvage 0/t-0/x.log --out-dir OUT"},
+		{"so does one with another extension", With{Rename("0.log", "0.bin"), copied}, damaged("0.bin"), "salvage --carve 0/t-0/0.bin --out-dir OUT"},
+		{"a backup in a log dir is a copy too", With{Copy("t-0", "t-0.bak")}, damaged("t-0.bak/0.log"), "salvage 0/t-0.bak --out-dir OUT"},
+		{"empty logs have nothing to save", With{Empty("t-0/*.log"), copied}, lost, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"one of them has batches", With{Empty("0.log"), copied}, lost, "salvage 0/t-0 --out-dir OUT"},
+		{"a pending swap has batches", With{Copy("2.log", "2.log.swap"), Empty("t-0/*.log"), copied}, lost, "salvage 0/t-0 --out-dir OUT"},
+	}.check(t, gist)
+}
+
+// The last finding of a row is the worst.
+func TestWhenALossComesFromATornCopy(t *testing.T) {
+	torn, lost := fault(finding.LogTornTail, "2.log"), fault(finding.RecordsMissing, "2.log")
+	for _, row := range []struct {
+		name     string
+		changes  With
+		findings reports
+		want     bool
+	}{
+		{"the same log is torn", With{copied}, reports{torn, lost}, true},
+		{"another log is torn", With{copied}, reports{fault(finding.LogTornTail, "0.log"), lost}, false},
+		{"the torn end is only a warning", With{copied}, reports{warning(finding.LogTornTail, "2.log"), lost}, false},
+		{"the log is a broker's", nil, reports{torn, lost}, false},
+		{"the worst fault is no loss", With{copied}, reports{torn, fault(finding.BatchCRCMismatch, "2.log")}, false},
+	} {
+		c := Changed(t, "ab|cd", row.changes)
+		all := findingsOf(c, row.findings)
+		if got := triage.TornEndOfCopy(c.Open(), all, all[1]) != nil; got != row.want {
+			t.Errorf("%s: got %t", row.name, got)
+		}
+	}
 }
 
 func TestTheStepForFindingsOfALogDir(t *testing.T) {
 	chosen := With{Stopped, Has("u-0", "a"), topic("t")}
 	reportedRows{
 		{"a chosen partition is damaged", chosen, reports{fault(finding.BatchCRCMismatch, "0.log")}, "repair --topic t 0"},
+		{"another partition is damaged", chosen, reports{fault(finding.BatchCRCMismatch, "u-0/0.log")}, "repair 0"},
 		{"a checkpoint is damaged", chosen, reports{fault(finding.CheckpointMalformed, HighWatermarks)}, "repair 0"},
 		{"a running Graylog has a repair plan", With{journal, Running}, reports{fault(finding.BatchCRCMismatch, "messagejournal-0/0.log")}, "repair 0"},
 		{"Graylog isn't trusted to recover", With{journal}, reports{fault(finding.SnapshotCRCMismatch, "messagejournal-0/4.snapshot")}, "repair 0"},
 		{"startup deletes the newest snapshot", nil, reports{fault(finding.SnapshotCRCMismatch, "4.snapshot")}, "status 0"},
 		{"it loads no stray", With{Suffix(Stray, "t-0")}, reports{fault(finding.SnapshotCRCMismatch, "t-0"+Stray+"/4.snapshot")}, "repair 0"},
 		{"a log dir outside a log dir", With{On("x/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, reports{fault(finding.IOError, "t-0")}, "fix the cause"},
+		{"the log dir itself can't be read", nil, reports{fault(finding.IOError, ".")}, "fix the cause"},
 	}.check(t, gist)
 }
 
@@ -111,6 +161,7 @@ func TestWhenASegmentIsToBeRenamed(t *testing.T) {
 		{"no records are at risk", With{shortName}, reports{misnamed}, ""},
 		{"it is read-only", With{shortName, readOnly}, reports{misnamed.with(atRisk)}, ""},
 		{"all names are right", nil, reports{misnamed.with(atRisk)}, ""},
+		{"another fault puts the records at risk", With{shortName}, reports{warning(finding.SegmentsTruncated, "0.log").with(atRisk)}, ""},
 	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "rename the segment") })
 }
 
@@ -122,10 +173,27 @@ func TestWhichFindingsARebuildTakesAlong(t *testing.T) {
 		{"only that one", With{Stopped}, reports{warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0/2.log"},
 		{"not one in the baseline", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log").with(finding.Detail{Baseline: true})}, rebuildInPlace + "0/t-0/0.log"},
 		{"not one in a copy", With{Stopped, Copy("t-0", "../x/u-0")}, reports{wrong, warning(finding.IndexMissing, "../x/u-0/2.log")}, rebuildInPlace + "0/t-0/0.log"},
+		{"an index that makes fetches slow", With{Stopped}, reports{wrong, warning(finding.IndexEntriesMissing, "2.index")}, rebuildInPlace + "0/t-0"},
 		{"an index without its log", With{Stopped, Remove("0.log")}, reports{wrong}, rebuildInPlace + "0/t-0"},
 		{"a misleading snapshot", With{Stopped}, reports{txn, warning(finding.SnapshotMismatch, "2.snapshot")}, "rebuild-index --kinds snapshot --in-place 0/t-0"},
 		{"one of another partition", With{Stopped, Has("u-0", "a")}, reports{txn, warning(finding.SnapshotMismatch, "u-0/1.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
+		{"one on a read-only disk", With{Stopped, readOnly}, reports{txn, warning(finding.SnapshotMismatch, "2.snapshot")}, "rebuild-index --only-damaged --out-dir OUT 0/t-0/0.log"},
+		{"one beside a .txnindex with only a note", With{Stopped}, reports{wrong, note(finding.TxnIndexMismatch, "0.txnindex"), warning(finding.SnapshotMismatch, "2.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
+		{"one beside a .txnindex with a wrong owner", With{Stopped}, reports{wrong, warning(finding.OwnerMismatch, "0.txnindex"), warning(finding.SnapshotMismatch, "2.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
 		{"a sparse index", With{Stopped}, reports{note(finding.IndexSparse, "0.index")}, "rebuild-index --in-place 0/t-0"},
+		{"a sparse index in an archive", With{Stopped, Archived}, reports{note(finding.IndexSparse, "../packed.tar/0/t-0/0.index")}, ""},
+	}.check(t, gist)
+}
+
+// The user has named only an index. No rebuild brings back the records that its log has lost.
+func TestTheStepForAnIndexThatPointsPastItsLog(t *testing.T) {
+	named := With{Stopped, Given("0.index")}
+	pastLog := fault(finding.IndexBeyondLog, "0.index")
+	reportedRows{
+		{"the log has lost records", With{named, Cut(1)}, reports{pastLog}, "repair 0"},
+		{"it is complete", named, reports{pastLog}, rebuildInPlace + "0/t-0/0.log"},
+		{"the baseline has the fault", With{named, Cut(1)}, reports{pastLog.with(finding.Detail{Baseline: true})}, ""},
+		{"it is only a note", With{named, Cut(1)}, reports{note(finding.IndexBeyondLog, "0.index")}, ""},
 	}.check(t, gist)
 }
 
@@ -160,6 +228,17 @@ func TestWhichIndexesStartupWouldRebuild(t *testing.T) {
 		}
 		return fmt.Sprint(triage.NoteIfStartupRebuilds(s, advice.Step{}, []string{c.Path("0.timeindex")}).Why != "")
 	})
+}
+
+func TestAStartupThatFailsRebuildsNoIndex(t *testing.T) {
+	c := Changed(t, "ab", unflushed)
+	for harm, hasNote := range map[finding.Harm]bool{finding.SlowFetches: true, finding.StartupFails: false} {
+		f := at(c, finding.IndexSize, finding.Error, "0.index")
+		f.Detail.Harms = []finding.Harm{harm}
+		if why := triage.NoteIfStartupRebuilds(c.Open(), advice.Step{}, []string{f.File}, f).Why; (why != "") != hasNote {
+			t.Errorf("%v: the note is %q", harm, why)
+		}
+	}
 }
 
 // The run has opened no file.

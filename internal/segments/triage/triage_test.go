@@ -140,6 +140,55 @@ func TestBaselineMatches(t *testing.T) {
 	}
 }
 
+// The offsets of some findings follow from their neighbours, so they change although the fault is the same.
+func TestWhichFindingsStayKnownIfTheirOffsetsChange(t *testing.T) {
+	const none = -1
+	for _, c := range []struct {
+		name           string
+		code           finding.Code
+		position, slot int64
+		known          bool
+	}{
+		{"the first entry of an index", finding.IndexNotIncreasing, none, 0, true},
+		{"an index as a whole", finding.IndexNotIncreasing, none, none, false},
+		{"damaged bytes at the start of a log", finding.BatchCRCMismatch, 0, none, true},
+		{"damaged bytes without a position", finding.BatchCRCMismatch, none, none, false},
+		{"a batch with a wrong last offset", finding.BatchLastOffsetMismatch, 0, none, true},
+		{"lost records", finding.RecordsMissing, 0, none, false},
+	} {
+		f := sample(c.code)
+		f.Position, f.Slot = c.position, c.slot
+		b := baselineOf(t, f)
+		f.Offset += 100
+		f.LastOffset += 100
+		if got := b.Has(f); got != c.known {
+			t.Errorf("%s: known %t, want %t", c.name, got, c.known)
+		}
+	}
+}
+
+// When the baseline was saved, the log went on at offset 600 after the damage.
+func TestATornEndIsWorseIfTheNextSegmentIsGoneToo(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		code       finding.Code
+		lastOffset int64
+		known      bool
+	}{
+		{"the torn end still reaches up to that segment", finding.LogTornTail, 599, true},
+		{"it now includes that segment", finding.LogTornTail, 600, false},
+		{"the offsets of a damaged batch never count", finding.BatchCRCMismatch, 600, true},
+	} {
+		f := sample(c.code)
+		f.Detail.ContinueOffset = new(int64(600))
+		b := baselineOf(t, f)
+		f.LastOffset = c.lastOffset
+		if got := b.Has(f); got != c.known {
+			t.Errorf("%s: known %t, want %t", c.name, got, c.known)
+		}
+	}
+}
+
 // No code stands in for another, and no finding may become more severe, whether or not the baseline has its summary.
 func TestABaselineOnlyExcusesTheSameCodeAndNothingWorse(t *testing.T) {
 	var codes []finding.Code
@@ -210,6 +259,7 @@ func TestReadBaselineRefuses(t *testing.T) {
 		"an endless object":        {"{\n" + strings.Repeat(`"a":"`+strings.Repeat("x", 1<<10)+"\",\n", 2<<10), "exceeds kafsck's limit of 1 MiB"},
 		"cut":                      {`{"type":"summary"}` + "\n" + `{"type":"finding","co`, "line 2: no JSON object"},
 		"no code":                  {`{"type":"finding","severity":"error","file":"a"}`, "without code or file"},
+		"no file":                  {`{"type":"finding","severity":"error","code":"log-garbage"}`, "without code or file"},
 		"no severity":              {`{"type":"finding","code":"log-garbage","file":"a"}`, "unknown severity"},
 		"an endless line":          {`{"type":"` + strings.Repeat("x", 1<<20) + `"}`, "line 1: exceeds kafsck's limit of 1 MiB"},
 		"a fractional byte":        {`{"type":"finding","code":"c","severity":"info","file":"a","position":1.5}`, "line 1: the field position has the wrong type"},
