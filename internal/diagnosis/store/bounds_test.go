@@ -6,10 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logcheck"
@@ -88,6 +90,17 @@ func TestTheIndexCacheMayBeOnAnotherDisk(t *testing.T) {
 	if !isTiered(first, second) || isTiered(second) {
 		t.Errorf("tiered with the cache: %v, without it: %v", isTiered(first, second), isTiered(second))
 	}
+}
+
+// No file has the topic's settings. Only tiering leaves a log start offset before the first local segment.
+func TestWhenTheFilesSuggestTiering(t *testing.T) {
+	indexCache := Mkdir(logdir.RemoteIndexCacheDir)
+	rows{
+		{"the log starts before its first segment", "~~cd", With{indexCache, LogStart(1)}, "true"},
+		{"it starts with that segment", "~~cd", With{indexCache, LogStart(2)}, "false"},
+		{"the checkpoint has no line for it", "~~cd", With{indexCache}, "false"},
+		{"the broker has no cache of remote indexes", "~~cd", With{LogStart(1)}, "false"},
+	}.check(t, func(s *store.Store, p *logdir.Partition) string { return strconv.FormatBool(s.Bounds(p).Tiered()) })
 }
 
 // A folder without a partition's name would be taken for partition 0 of its topic id, and the metadata log is never tiered.

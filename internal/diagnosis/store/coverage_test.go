@@ -1,15 +1,19 @@
 package store_test
 
 import (
+	"context"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/base/outcome"
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 // leftOut lets a run open the files of t-0 with some extensions, and describes its coverage.
@@ -46,6 +50,14 @@ var (
 	checksIndexes = scope(store.Scope{Indexes: store.IndexesChecked})
 )
 
+func writtenIn1970(pattern string) Change {
+	return Do(func(c *Cluster) {
+		for _, path := range glob(c, pattern) {
+			c.Must(os.Chtimes(path, time.Time{}, time.Unix(1, 0)))
+		}
+	})
+}
+
 func TestCoverageAfterEveryFileWasOpened(t *testing.T) {
 	Rows{
 		{"an intact log dir", "ab|cd|e", With{checksAll}, ""},
@@ -54,14 +66,19 @@ func TestCoverageAfterEveryFileWasOpened(t *testing.T) {
 		{"indexes without their log", "ab|cd|e", With{checksAll, Remove("2.log")}, "2 log-absent, fails"},
 		{"retention may have deleted the first log", "ab|cd|e", With{checksAll, Remove("0.log")}, "2 index-alone"},
 		{"the user names its index", "ab|cd|e", With{checksAll, Remove("0.log"), Given("0.index")}, "1 log-absent, fails"},
+		{"a running broker may be deleting any log", "ab|cd|e", With{checksAll, Remove("2.log"), Running}, "2 index-alone"},
 		{"the broker is deleting the segment", "ab|cd|e", With{checksAll, Suffix(".deleted", "2.log")}, ""},
 		{"a partition without any segment", "a", With{checksAll, Remove("0.*")}, "1 no-log, fails"},
 		{"a running broker may be creating it", "a", With{checksAll, Remove("0.*"), Running}, ""},
+		{"nothing shows that it ever had one", "a", With{checksAll, Remove("t-0/*")}, ""},
 		{"a named log", "ab", With{checksAll, Given("0.log")}, "1 not-named"},
 		{"named with its indexes", "ab", With{checksAll, Given("0.log", "0.index", "0.timeindex")}, ""},
 		{"named for a command about logs", "ab", With{readsLogs, Given("0.log")}, ""},
 		{"a named index", "ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index")}, "1 headers-only"},
+		{"a named index whose log is verified too", "ab", With{checksAll, Given("0.index")}, ""},
 		{"a partition that isn't chosen", "a", With{checksAll, Has("u-0", "a"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
+		{"a named partition that isn't chosen", "a", With{checksAll, Has("u-0", "a"), Given("t-0", "u-0"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
+		{"a segment that is too old", "ab|c", With{checksAll, writtenIn1970("0.*"), filter(logdir.Filter{ModifiedSince: time.Unix(2, 0)})}, "3 not-chosen"},
 		{"a segment that isn't chosen", "ab|c", With{checksAll, filter(logdir.Filter{Newest: 1})}, "3 not-chosen"},
 		{"a named log that isn't chosen", "a", With{readsLogs, Has("u-0", "a"), Given("0.log", "u-0/0.log"), filter(logdir.Filter{Topic: "t"})}, "1 not-chosen"},
 		{"a named checkpoint", "a", With{checksAll, Given(HighWatermarks)}, ""},
@@ -104,6 +121,60 @@ func TestAnAcceptedFileCountsButDoesntFail(t *testing.T) {
 	s.Accept(c.Path("0.log"))
 	if got := leftOut(c, s); got != "1 not-read" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAcceptingAFileExcusesNoOther(t *testing.T) {
+	c := Changed(t, "a|b", readsLogs)
+	s := c.Open()
+	s.Accept(c.Path("1.log"))
+	if got := leftOut(c, s); got != "2 not-read, fails" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// The exit code already reports the interrupt.
+func TestAnInterruptExcusesOnlyTheUnopenedFiles(t *testing.T) {
+	c := Changed(t, "a|b|c", readsLogs, Remove("1.log"))
+	ctx, interrupt := context.WithCancel(t.Context())
+	s, err := store.Open(ctx, c.Dirs, c.Options)
+	interrupt()
+	c.Must(err)
+	if got := counts(s.Coverage().LeftOut()); got != "2 log-absent" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// Its reader reports the error, unless a running broker has deleted the file.
+func TestAFileThatHasVanishedDoesntCountAsUnreadable(t *testing.T) {
+	c := Changed(t, "a", readsLogs)
+	s := c.Open()
+	c.Apply(Remove("0.log"))
+	if _, _, err := s.FS().OpenFile(c.Path("0.log")); err == nil {
+		t.Fatal("the file is still there")
+	}
+	if got := leftOut(c, s); got != "" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// The run has opened all files, and has found a fault in the log while it compared both indexes with it.
+func TestWhichFaultsOfALogLeaveItsIndexesUnconfirmed(t *testing.T) {
+	for _, row := range []struct {
+		code     finding.Code
+		severity finding.Severity
+		want     string
+	}{
+		{finding.OffsetGap, finding.Warning, ""},
+		{finding.BatchCRCMismatch, finding.Error, "2 log-damaged"},
+		{finding.IOError, finding.Error, "2 log-unreadable, fails"},
+	} {
+		c := Changed(t, "a", checksAll)
+		s := c.Open()
+		s.LogFault(&finding.Finding{Code: row.code, Severity: row.severity, File: c.Path("0.log")})
+		if got := leftOut(c, s, ".log", "index"); got != row.want {
+			t.Errorf("%s: got %q, want %q", row.code, got, row.want)
+		}
 	}
 }
 
@@ -151,9 +222,18 @@ func TestWhichStraysARunAdopts(t *testing.T) {
 	Rows{
 		{"a renamed log", "a", With{fixture, Copy("0.log", "a.bin")}, "0/a.bin"},
 		{"one that the user has named too", "a", With{fixture, Copy("0.log", "a.bin"), Given(".", "a.bin"), repeats}, ""},
+		{"one that the user has named through a link", "a", With{fixture, Copy("0.log", "a.bin"), link("../b.bin", "a.bin"), Given(".", "../b.bin"), repeats}, ""},
+		{"one in a log dir from --config", "a", With{readsLogs, Copy("0.log", "a.bin"), Config("", "0"), Given()}, "0/a.bin"},
+		{"a temporary file of rsync", "a", With{fixture, Copy("0.log", ".a.log.Xy12Zq")}, ""},
+		{"an empty index beside a renamed log", "a", With{fixture, Copy("0.log", "x/a.log"), Write("x/a.timeindex", "")}, "0/x/a.log, 0/x/a.timeindex"},
+		{"an archive", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".")}, "0/a.tar/0"},
+		{"an archive that the user has named too", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".", "a.tar")}, ""},
 		{"another program's snapshot", "a", With{fixture, Write("a.snapshot", "\x00\x01\x02")}, ""},
+		{"another program's checkpoint", "a", With{fixture, Write("a.checkpoint", "\x00\x01\x02")}, ""},
+		{"a renamed snapshot of the metadata has batches", "a", With{fixture, Copy("0.log", "a.checkpoint")}, "0/a.checkpoint"},
 		{"an index stands for its log", "a", With{fixture, Copy("0.log", "a.log"), Write("a.index", ""), option(func(o *store.Options) { o.IndexMeansLog = true })}, "0/a.log"},
 		{"a compressed log takes its place", "a", With{fixture, compressed("0.log")}, ""},
+		{"also if the copy is named", "a", With{fixture, compressed("0.log"), Given("t-0")}, ""},
 		{"not in a broker's partition", "a", With{readsLogs, readsArchives, compressed("0.log"), Given("t-0")}, "0/t-0/0.log.gz"},
 		{"not for a command that writes beside it", "a", With{fixture, inPlace, compressed("0.log")}, "unread 0/t-0/0.log.gz"},
 		{"a backup of a broker's log", "a", With{readsLogs, Copy("0.log", "0.log.orig")}, "unread 0/t-0/0.log.orig"},

@@ -25,18 +25,23 @@ func TestALostLogStart(t *testing.T) {
 		{"an expired segment has lost its log", "ab|cd|e", With{forgotten, retention("60000"), Remove("0.log")}, "suggests 3"},
 		{"a broker has no such checkpoint", "ab|cd|e", With{deletedBefore3, Remove(LogStarts)}, "suggests 3, lost"},
 		{"the log begins exactly there", "~~~d|e", With{forgotten}, ""},
+		{"retention has deleted later records too", "~~~d|e", With{forgotten, Epochs(1)}, ""},
+		{"remote storage may still have earlier ones", "~~~d|e", With{forgotten, Epochs(1), retention("60000"), TopicConfig("remote.storage.enable", "true")}, "suggests 1, lost"},
+		{"a failed startup has left it out", "ab|cd|e", With{deletedBefore3, Has("u-0", "a"), Checkpointed(None)}, "suggests 3, lost"},
+		{"a crash came before its first checkpoint", "ab|cd|e", With{Epochs(3), Has("u-0", "a"), Checkpointed(None)}, "suggests 3"},
 		{"a copy without checkpoints", "ab|cd|e", With{Epochs(3), Copied, Given("t-0")}, "suggests 3"},
 		{"retention will delete them", "ab|cd|e", With{forgotten, retention("60000")}, "suggests 3"},
 		{"they haven't expired yet", "ab|cd|e", With{forgotten, retention("60000"), After(time.Second)}, "suggests 3, lost"},
 		{"retention.ms is only a guess", "ab|cd|e", With{forgotten, After(1000 * time.Hour)}, "suggests 3, lost"},
 		{"retention doesn't apply", "ab|cd|e", With{forgotten, retention("60000"), TopicConfig("cleanup.policy", "compact")}, "suggests 3, lost"},
 		{"nobody deletes the offsets of consumers", "ab|cd|e", With{forgotten, Line(RecoveryPoints, "__consumer_offsets-0", 5), Rename("t-0", "__consumer_offsets-0")}, ""},
+		{"unless their policy allows it", "ab|cd|e", With{forgotten, Line(RecoveryPoints, "__consumer_offsets-0", 5), Rename("t-0", "__consumer_offsets-0"), leadersSay("__consumer_offsets", "cleanup.policy=compact,delete")}, "suggests 3, lost"},
 	}.check(t, func(s *store.Store, p *logdir.Partition) string {
-		start := s.SuggestedLogStart(p)
-		if start == nil {
-			return ""
+		lost := If(s.LostLogStart(p) != nil, "lost")
+		if start := s.SuggestedLogStart(p); start != nil {
+			return Those(If(true, fmt.Sprint("suggests ", start.Offset)), lost)
 		}
-		return Those(If(true, fmt.Sprint("suggests ", start.Offset)), If(s.LostLogStart(p) != nil, "lost"))
+		return Those(lost)
 	})
 }
 

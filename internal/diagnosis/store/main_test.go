@@ -4,13 +4,16 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/statefile/described"
 )
 
 func TestMain(m *testing.M) { fixture.Run(m) }
@@ -46,6 +49,16 @@ func properties(content string) Change {
 // metadataFlag is --metadata.
 func metadataFlag(name string) Change {
 	return Do(func(c *Cluster) { c.Options.Metadata = c.Path(name) })
+}
+
+// leadersSay is --leaders for a file in which a topic has one partition, and these configs.
+func leadersSay(topic, configs string) Change {
+	return Do(func(c *Cluster) {
+		const output = "Topic: %[1]s PartitionCount: 1 ReplicationFactor: 1 Configs: %[2]s\nTopic: %[1]s Partition: 0 Leader: 0 Replicas: 0 Isr: 0\n"
+		leaders, err := described.Read(strings.NewReader(fmt.Sprintf(output, topic, configs)))
+		c.Must(err)
+		c.Options.Leaders = leaders
+	})
 }
 
 // Options that several tests need.

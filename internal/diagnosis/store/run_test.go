@@ -3,11 +3,13 @@ package store_test
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/base/offsets"
 	"github.com/kafsck/kafsck/internal/base/outcome"
+	"github.com/kafsck/kafsck/internal/base/stream/readonly"
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
@@ -34,6 +36,32 @@ func TestWhichLogsAWalkSelects(t *testing.T) {
 		}
 		return c.Short(strings.Join(all, " "))
 	})
+}
+
+// Each command has its own rule for a directory with a suffix, but reads it if the user has named it.
+func TestWhichInputsAreMarked(t *testing.T) {
+	Rows{
+		{"a partition of a log dir", "a", nil, "false"},
+		{"one that is being deleted", "a", With{Suffix(Deleting, "t-0")}, "true"},
+		{"the user names it", "a", With{Suffix(Deleting, "t-0"), Given("t-0" + Deleting)}, "false"},
+	}.Check(t, func(c *Cluster) string { return fmt.Sprint(c.Open().Inputs()[0].Marker() != logdir.NoMarker) })
+}
+
+func TestAStoreOfListedTargetsReadsAsItsOptionsSay(t *testing.T) {
+	listed := Changed(t, "a").Open()
+	for name, row := range map[string]struct {
+		options store.Options
+		keepsFS bool
+	}{
+		"no options": {store.Options{}, true},
+		"Rate":       {store.Options{Rate: 1 << 20}, false},
+		"Reading":    {store.Options{Reading: func(r io.ReaderAt) io.ReaderAt { return r }}, false},
+		"Open":       {store.Options{Open: func(path string) (logdir.Opened, int64, error) { return readonly.Open(path) }}, false},
+	} {
+		if keepsFS := store.Of(t.Context(), listed.Targets(), row.options).FS() == listed.FS(); keepsFS != row.keepsFS {
+			t.Errorf("%s: it keeps the FS of the targets: %t", name, keepsFS)
+		}
+	}
 }
 
 // Go panics if an iterator goes on after a break.
@@ -98,6 +126,7 @@ func TestWhenAnIndexIntervalIsEstimated(t *testing.T) {
 		{"every setting is known", everyBatch, With{configured("")}, ""},
 		{"the topic sets it", everyBatch, With{KRaft(0), TopicConfig("index.interval.bytes", "4096")}, ""},
 		{"server.properties may set it", everyBatch, With{KRaft(0)}, "suggested, likely"},
+		{"a doubtful server.properties does", everyBatch, With{KRaft(0), Config("log.index.interval.bytes=4096", "other")}, ""},
 		{"the topic may override server.properties", everyBatch, With{Config(zooKeeper+"log.index.interval.bytes=4096", "0")}, "suggested, likely"},
 		{"from another partition", "a", With{noIndex, Has("t-1", everyBatch)}, "suggested"},
 		{"not for a copy outside any log dir", "a", With{noIndex, Copy("t-0", "../x/saved"), Given("../x/saved")}, ""},
@@ -157,6 +186,14 @@ func TestALogDirInABackupIsCheckedByItself(t *testing.T) {
 	backup := s.Targets()[1].LogDir
 	if dirs, disks := s.Dirs(), s.DirEvidence(backup).Broker.Dirs; len(dirs) != 1 || len(disks) != 1 || disks[0] != backup {
 		t.Errorf("the run has the log dirs %v, and the backup's broker %v", dirs, disks)
+	}
+}
+
+func TestAStrayFileDoesntSeparateALogDirFromItsBroker(t *testing.T) {
+	c := Changed(t, "a", readsLogs, Copy("0.log", "t-0/a.bin"), Disk("d", Meta("version=0 broker.id=0"), Has("u-0", "a")))
+	s := c.Open()
+	if disks := s.DirEvidence(s.Dirs()[0]).Broker.Dirs; len(disks) != 2 {
+		t.Errorf("the broker has the log dirs %v", disks)
 	}
 }
 

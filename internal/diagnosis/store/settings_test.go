@@ -71,11 +71,13 @@ func TestWhatRemovesRecords(t *testing.T) {
 		{"both policies", "a", With{policy("Compact, delete")}, "retention, compaction"},
 		{"an empty policy", "a", With{policy("")}, "never compacted"},
 		{"only the broker's default is compact", "a", With{Config(zooKeeper+"log.cleanup.policy=compact", "0")}, "compaction, keeps its head"},
+		{"the --leaders file says compact", "a", With{leadersSay("t", "cleanup.policy=compact")}, "compaction, keeps its head, for certain"},
 		{"the flag says compact", "a", With{KRaft(0), Policy(evidence.PolicyCompact)}, "compaction, keeps its head"},
 		{"the flag says delete", "a", With{policy("compact"), Policy(evidence.PolicyDelete)}, "retention, never compacted"},
 		{"the cleaner has been there", "ab|c", With{CleanedTo(2)}, "compaction"},
 		{"it was there before the policy changed", "ab|c", With{CleanedTo(2), KRaft(0)}, "retention, compaction"},
 		{"the offsets of consumers", "a", With{topic("__consumer_offsets")}, "compaction, keeps its head, for certain"},
+		{"an operator has changed their policy", "a", With{topic("__consumer_offsets"), leadersSay("__consumer_offsets", "cleanup.policy=compact,delete")}, "retention, compaction"},
 		{"the states of transactions", "a", With{topic("__transaction_state")}, "compaction, keeps its head, for certain"},
 		{"another internal topic", "a", With{topic("__remote_log_metadata")}, ""},
 		{"a user's topic with underscores", "a", With{topic("__mine")}, "retention"},
@@ -95,6 +97,8 @@ func TestWhoseConfigItIs(t *testing.T) {
 		{"it names the log dir", "a", With{Config(zooKeeper, "0")}, ""},
 		{"it names the log dir, and no node", "a", With{Config("", "0")}, ""},
 		{"another node id", "a", With{Config("broker.id=1", "0")}, "for node 1, not used, ignored"},
+		{"that node has the id 0", "a", With{Meta("version=0 broker.id=1"), Config(zooKeeper, "0")}, "not used, ignored"},
+		{"the log dir shows no node id", "a", With{Remove("meta.properties"), Config(zooKeeper, "0")}, ""},
 		{"a controller's", "a", With{Config("node.id=0 process.roles=controller", "0")}, "a controller's, not used, ignored"},
 		{"the same node id, and no log.dirs", "a", With{properties("broker.id=0\nzookeeper.connect=h:1")}, ""},
 		{"neither", "a", With{properties("zookeeper.connect=h:1")}, unconfirmed},
@@ -106,11 +110,44 @@ func TestWhoseConfigItIs(t *testing.T) {
 		{"the same, without a node id", "a", With{properties("log.dirs=/0")}, unconfirmed},
 		{"the log dir is a copy of the configured one", "a", With{Formatted, Copy(".", "../original"), Config("", "original")}, ""},
 		{"the configured one is another node's", "a", With{Formatted, Broker(1, "a", Formatted), Config("", "1")}, "another broker, not used"},
+		{"only the configured one has a cluster id", "a", With{Disk("d", Formatted, Withheld), Config(zooKeeper, "d")}, unconfirmed},
 		{"it is in another cluster", "a", With{Formatted, Disk("d", Meta("version=1 node.id=0 cluster.id=x"), Withheld), Config("", "d")}, "another broker, not used, ignored"},
 		{"a copied partition", "a", With{Copied, Given("t-0"), Config(zooKeeper, "other")}, unconfirmed},
 	}.check(t, func(s *store.Store, p *logdir.Partition) string {
 		misfit := Phrases(s.Misfit(p.LogDir()), "for node 1", "a controller's", "another broker", "not used", "can't confirm", "uses the file anyway")
 		return Those(If(misfit != "", misfit), If(s.IgnoresProperties(), "ignored"))
+	})
+}
+
+// The --leaders file also shows dynamic settings, which a KRaft broker doesn't know yet while it loads its logs.
+func TestWhenABrokerLoadsWithTheSettingsOfTheLeadersFile(t *testing.T) {
+	leaders := leadersSay("t", "segment.index.bytes=800")
+	rows{
+		{"with ZooKeeper", "a", With{leaders}, "running 800, loading 800"},
+		{"with KRaft", "a", With{leaders, KRaft(0)}, "running 800, loading 10485760"},
+	}.check(t, func(s *store.Store, p *logdir.Partition) string {
+		return fmt.Sprintf("running %d, loading %d", s.Config(p).MaxIndexSize.Value, s.LoadConfig(p).MaxIndexSize.Value)
+	})
+}
+
+func TestAStoreKeepsTheLeadersThatItHasLearned(t *testing.T) {
+	c := Changed(t, "a", Given("t-0"))
+	s := c.Open()
+	c.Apply(leadersSay("t", "retention.ms=5"))
+	s.LearnLeaders(c.Options.Leaders)
+	s.LearnLeaders(nil)
+	if got := s.Config(s.Targets()[0].Partition).RetentionMs.Value; got != 5 {
+		t.Errorf("retention.ms is %d", got)
+	}
+}
+
+func TestWhenStartupFailsToLoadAPartition(t *testing.T) {
+	rows{
+		{"it is intact", "ab", nil, ""},
+		{"recovery truncates a torn end", "ab", With{Tear(1)}, ""},
+		{"the name of a log has no offset", "ab", With{Write("t-0/x.log", "")}, "fails"},
+	}.check(t, func(s *store.Store, p *logdir.Partition) string {
+		return Those(If(s.StartupFailure(s.Context(), p) != nil, "fails"))
 	})
 }
 

@@ -3,6 +3,7 @@ package store_test
 import (
 	"archive/zip"
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"path/filepath"
 	"strings"
@@ -55,10 +56,13 @@ func TestTheDisksOfABroker(t *testing.T) {
 		{"one disk, for a command about whole brokers", "a", With{both, wholeBrokers}, "log dir 0, log dir d"},
 		{"a partition doesn't stand for its broker", "a", With{both, wholeBrokers, Given("t-0")}, "partition 0/t-0"},
 		{"a disk replaces its partition", "a", With{both, wholeBrokers, Given("t-0", "../d")}, "log dir d, log dir 0"},
+		{"it doesn't replace a file", "a", With{both, wholeBrokers, Given("0.log", "../d")}, "file 0/t-0/0.log, log dir d, log dir 0"},
+		{"a file doesn't stand for its broker", "a", With{both, wholeBrokers, Given("0.log")}, "file 0/t-0/0.log"},
 		{"a disk that log.dirs lacks", "a", With{second, Config(zooKeeper, "d"), wholeBrokers}, "log dir 0, log dir d"},
 		{"a copy of the configured disk", "a", With{Copy(".", "../d"), Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
 		{"the file is another node's", "a", With{Disk("d", Withheld), Config("broker.id=1", "d"), wholeBrokers}, "log dir 0"},
 		{"a configured disk is missing", "a", With{Config(zooKeeper, "0", "d"), wholeBrokers}, "log dir 0, log dir d"},
+		{"the only one is missing", "a", With{Config(zooKeeper, "d"), wholeBrokers, Given()}, "log dir d"},
 		{"the disks are mounted elsewhere", "a", With{Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
 		{"log.dirs names a partition", "a", With{Config(zooKeeper, "0/t-0"), Given()}, "log dir 0/t-0"},
 		{"log.dirs has a link to the disk", "a", With{link("../d", "."), Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
@@ -118,6 +122,7 @@ func TestPathsThatArentKafkas(t *testing.T) {
 }
 
 func TestWhatPathsStandFor(t *testing.T) {
+	const remote = "../store/t-0-BwAAAAAAAAAAAAAAAAAAAA/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA"
 	indexMeansLog := option(func(o *store.Options) { o.IndexMeansLog = true })
 	belowLogDirs := option(func(o *store.Options) { o.BelowLogDirs = true })
 	list := Do(func(c *Cluster) { c.Dirs = []string{strings.Join(c.Dirs, ", ")} })
@@ -141,6 +146,10 @@ func TestWhatPathsStandFor(t *testing.T) {
 		{"a list of places in an archive", "a", With{Has("u-0", "a"), Archived, Given("../packed.tar/0/t-0", "../packed.tar/0/u-0"), list}, "partition packed.tar/0/t-0, partition packed.tar/0/u-0"},
 		{"all that is in a log dir", "a", With{expanded("*")}, "log dir 0"},
 		{"all that is in a partition", "a", With{expanded("t-0/*")}, "partition 0/t-0"},
+		{"it has a further file", "a", With{Write("t-0/readme", "x"), expanded("t-0/*")}, "partition 0/t-0"},
+		{"it has lost its segments", "a", With{Remove("t-0/0*"), expanded("t-0/*")}, "partition 0/t-0"},
+		{"all that is in a renamed partition", "a", With{Rename("t-0", "../saved"), expanded("../saved/*")}, "partition saved"},
+		{"all that is in a folder of remote segments", "a", With{Copy("0.log", remote+".log"), Copy("0.index", remote+".index"), expanded(remote + ".*")}, "partition store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
 		{"for a command that repeats and selects", "a", With{expanded("t-0/*"), repeats, scope(store.Scope{Selects: true})}, "partition 0/t-0"},
 		{"for one that repeats and has a filter", "a", With{expanded("t-0/*"), repeats, filter(logdir.Filter{Newest: 1})}, "partition 0/t-0"},
 		{"an archive in a log dir stays apart", "a", With{Archived, Rename("../packed.tar", "z.tar"), expanded("*")}, "log dir 0, log dir 0/z.tar/0"},
@@ -174,6 +183,10 @@ func TestOptionsThatEndARun(t *testing.T) {
 
 func TestNotes(t *testing.T) {
 	loose := Copy("0.log", "./0.log")
+	inFolder := Copy("0.log", "saved/0.log")
+	pasted := Do(func(c *Cluster) {
+		c.Apply(Write("../a.txt", hex.EncodeToString(c.Read(c.Path("0.log")))), Given("../a.txt"))
+	})
 	archive := Write("backup.tar", "")
 	otherNode, doubtful := Config("broker.id=1", "0"), Config(zooKeeper, "other")
 	ignoresRetention := option(func(o *store.Options) { o.IgnoresRetention = true })
@@ -182,6 +195,9 @@ func TestNotes(t *testing.T) {
 		{"an empty partition", "a", With{Remove("t-0/*"), Given("t-0")}, "directory is empty"},
 		{"a segment outside the partitions", "a", With{loose}, "outside any partition"},
 		{"a command that reads it", "a", With{loose, readsLogs}, ""},
+		{"a folder of segments in a log dir", "a", With{inFolder}, "outside any partition"},
+		{"a command that reports that folder as a fault", "a", With{inFolder, option(func(o *store.Options) { o.Replays = true })}, ""},
+		{"a log that was pasted as hex", "a", With{pasted, readsArchives}, "read this text as"},
 		{"three such segments", "a", With{loose, Write("./1.log", "x"), Write("./2.log", "x")}, "outside any partition"},
 		{"four", "a", With{loose, Write("./1.log", "x"), Write("./2.log", "x"), Write("./3.log", "x")}, "outside any partition, 1 more file"},
 		{"a foreign file", "a", With{Write("README", "x"), Given("t-0", "README"), option(func(o *store.Options) { o.SkipForeign = true })}, "aren't Kafka's"},
@@ -200,8 +216,15 @@ func TestNotes(t *testing.T) {
 		{"one with an empty partition", "a", With{Has("u-0", "a"), Remove("u-0/*"), Archived}, "has no files in u-0"},
 	}.Check(t, func(c *Cluster) string {
 		return Phrases(strings.Join(c.Open().Notes(), "\n"), "directory is empty", "outside any partition", "has archives",
-			"aren't Kafka's", "1 more file", "older than", "can't parse log.preallocate=yes", "can't confirm", "are not used", "was packed while", "has no files in u-0")
+			"read this text as", "aren't Kafka's", "1 more file", "older than", "can't parse log.preallocate=yes", "can't confirm", "are not used", "was packed while", "has no files in u-0")
 	})
+}
+
+func TestANoteAboutALogDirAppearsOnce(t *testing.T) {
+	c := Changed(t, "a", Has("u-0", "a"), Config("broker.id=1", "0"), Given("t-0", "u-0"))
+	if notes := c.Open().Notes(); len(notes) != 1 {
+		t.Errorf("got %q", notes)
+	}
 }
 
 func TestWhereTheCoordinatorsOfAClusterAre(t *testing.T) {
@@ -212,6 +235,7 @@ func TestWhereTheCoordinatorsOfAClusterAre(t *testing.T) {
 		{"not in another cluster's", "a", With{coordinator(Meta("version=1 node.id=1 cluster.id=other"))}, "0"},
 		{"in a copy", "a", With{coordinator(Copied), Given(".", "../1/"+state)}, "0, 1/" + state},
 		{"not in a copy of another topic", "a", With{coordinator(Copied), Given(".", "../1/t-0")}, "0"},
+		{"not in a single log", "a", With{coordinator(Copied), Given(".", "../1/t-0/0.log")}, "0"},
 		{"in a log dir without meta.properties", "a", With{coordinator(Remove("meta.properties"))}, "0, 1"},
 	}.Check(t, func(c *Cluster) string {
 		var paths []string
@@ -238,6 +262,8 @@ func TestWhatARunSaysAboutItsSelection(t *testing.T) {
 		{"the log dir is from --config", "a", With{topics("u"), Config("", "0"), Given()}, "0: no partition in it"},
 		{"only the checkpoint has the topic", "a", With{topics("t"), Remove("t-0")}, ""},
 		{"all segments are too old", "a", With{since(time.Now().Add(time.Hour))}, "no segment in it"},
+		{"the only named log is too old", "a", With{since(time.Now().Add(time.Hour)), Given("0.log")}, "no segment in it"},
+		{"a log dir without partitions has none to exclude", "", With{filter(logdir.Filter{Newest: 1}), Remove("t-0"), Checkpointed(None)}, ""},
 		{"a partition without segments isn't", "a", With{since(time.Now().Add(time.Hour)), Broker(1, "a", Remove("0.*"))}, "older than"},
 	}.Check(t, func(c *Cluster) string {
 		s, err := store.Open(c.Context(), c.Dirs, c.Options)
