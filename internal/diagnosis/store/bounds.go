@@ -86,7 +86,7 @@ func (from remoteSources) factsOf(p *logdir.Partition) remoteFacts {
 // cluster. d may be nil.
 func (s *Store) RemoteLogMetadata(d *logdir.Dir) *remotelog.Library {
 	id := d.ClusterID()
-	isAlone := d == nil || id == "" || !slices.Contains(s.Dirs(), d)
+	isAlone := id == "" || !slices.Contains(s.Dirs(), d)
 	key := libraryKey{clusterID: id}
 	if isAlone {
 		key = libraryKey{alone: d}

@@ -126,9 +126,9 @@ func forLinkedCopy(logDir *logdir.Dir) advice.Step {
 // forWipedLogDir returns the step for a PATH that is empty or gone although its broker runs, as after rm -r data/*.
 func forWipedLogDir(s *store.Store) advice.Step {
 	for _, err := range s.PathErrors() {
-		failed, hasPath := errors.AsType[*store.PathError](err)
+		failed, _ := errors.AsType[*store.PathError](err)
 		isWiped := errors.Is(err, logdir.ErrEmpty) || errors.Is(err, fs.ErrNotExist)
-		if !hasPath || !isWiped {
+		if !isWiped {
 			continue
 		}
 		open := s.FS().OpenLogs(failed.Path)
