@@ -227,7 +227,7 @@ func TestWhichStraysARunAdopts(t *testing.T) {
 		{"a temporary file of rsync", "a", With{fixture, Copy("0.log", ".a.log.Xy12Zq")}, ""},
 		{"an empty index beside a renamed log", "a", With{fixture, Copy("0.log", "x/a.log"), Write("x/a.timeindex", "")}, "0/x/a.log, 0/x/a.timeindex"},
 		{"an archive", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".")}, "0/a.tar/0"},
-		{"an archive that the user has named too", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".", "a.tar")}, ""},
+		{"an archive that the user has named too", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".", "a.tar"), repeats}, ""},
 		{"another program's snapshot", "a", With{fixture, Write("a.snapshot", "\x00\x01\x02")}, ""},
 		{"another program's checkpoint", "a", With{fixture, Write("a.checkpoint", "\x00\x01\x02")}, ""},
 		{"a renamed snapshot of the metadata has batches", "a", With{fixture, Copy("0.log", "a.checkpoint")}, "0/a.checkpoint"},

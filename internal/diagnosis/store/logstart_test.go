@@ -49,6 +49,7 @@ func TestAnUnknownLogStart(t *testing.T) {
 	damaged := Write(LogStarts, "garbage")
 	rows{
 		{"an intact checkpoint", "ab", nil, ""},
+		{"a copy with neither a checkpoint nor leader epochs", "ab", With{Copied, Remove("t-0/leader-epoch-checkpoint")}, ""},
 		{"an unreadable one", "ab", With{Unreadable(LogStarts)}, "unknown"},
 		{"a damaged one, and leader epochs", "ab", With{damaged, Epochs(1)}, ""},
 		{"a damaged one, and no leader epochs", "ab", With{damaged, Remove("t-0/leader-epoch-checkpoint")}, "unknown"},

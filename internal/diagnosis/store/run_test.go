@@ -218,6 +218,7 @@ func TestWhichFilesNarrowMakesMatter(t *testing.T) {
 	Rows{
 		{"the missing log had the offset", "ab|cd|e", With{Remove("2.log")}, "[0/t-0/2.index]"},
 		{"it is of another partition", "ab|cd|e", With{Has("u-0", "ab|cd|e"), Remove("u-0/2.log")}, "[] and no failure"},
+		{"an archive in a further folder may be of any partition", "ab|cd|e", With{Write("u-0/old/a.tgz", "damaged")}, "[0/u-0/old/a.tgz]"},
 	}.Check(t, func(c *Cluster) string {
 		c.Apply(scope(store.Scope{Logs: true, Selects: true}), expanded("?-0"))
 		s := c.Open()

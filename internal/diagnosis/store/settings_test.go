@@ -141,6 +141,13 @@ func TestAStoreKeepsTheLeadersThatItHasLearned(t *testing.T) {
 	}
 }
 
+func TestARunWithoutAConfigHasNoConfiguredSettings(t *testing.T) {
+	s := Changed(t, "a").Open()
+	if dirs, unparsed := s.ConfiguredDirs(), s.Unparsed(); dirs != nil || unparsed != nil {
+		t.Errorf("got the log dirs %q and the unparsed settings %v", dirs, unparsed)
+	}
+}
+
 func TestWhenStartupFailsToLoadAPartition(t *testing.T) {
 	rows{
 		{"it is intact", "ab", nil, ""},

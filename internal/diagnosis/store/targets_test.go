@@ -57,6 +57,7 @@ func TestTheDisksOfABroker(t *testing.T) {
 		{"a partition doesn't stand for its broker", "a", With{both, wholeBrokers, Given("t-0")}, "partition 0/t-0"},
 		{"a disk replaces its partition", "a", With{both, wholeBrokers, Given("t-0", "../d")}, "log dir d, log dir 0"},
 		{"it doesn't replace a file", "a", With{both, wholeBrokers, Given("0.log", "../d")}, "file 0/t-0/0.log, log dir d, log dir 0"},
+		{"nor a copy outside any log dir", "a", With{both, wholeBrokers, Copy("t-0", "../saved"), Given("../saved", "../d")}, "partition saved, log dir d, log dir 0"},
 		{"a file doesn't stand for its broker", "a", With{both, wholeBrokers, Given("0.log")}, "file 0/t-0/0.log"},
 		{"a disk that log.dirs lacks", "a", With{second, Config(zooKeeper, "d"), wholeBrokers}, "log dir 0, log dir d"},
 		{"a copy of the configured disk", "a", With{Copy(".", "../d"), Config(zooKeeper, "d"), wholeBrokers}, "log dir 0"},
@@ -122,7 +123,8 @@ func TestPathsThatArentKafkas(t *testing.T) {
 }
 
 func TestWhatPathsStandFor(t *testing.T) {
-	const remote = "../store/t-0-BwAAAAAAAAAAAAAAAAAAAA/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA"
+	const remoteFolder = "../store/t-0-BwAAAAAAAAAAAAAAAAAAAA/"
+	const remote = remoteFolder + "00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA"
 	indexMeansLog := option(func(o *store.Options) { o.IndexMeansLog = true })
 	belowLogDirs := option(func(o *store.Options) { o.BelowLogDirs = true })
 	list := Do(func(c *Cluster) { c.Dirs = []string{strings.Join(c.Dirs, ", ")} })
@@ -150,6 +152,8 @@ func TestWhatPathsStandFor(t *testing.T) {
 		{"it has lost its segments", "a", With{Remove("t-0/0*"), expanded("t-0/*")}, "partition 0/t-0"},
 		{"all that is in a renamed partition", "a", With{Rename("t-0", "../saved"), expanded("../saved/*")}, "partition saved"},
 		{"all that is in a folder of remote segments", "a", With{Copy("0.log", remote+".log"), Copy("0.index", remote+".index"), expanded(remote + ".*")}, "partition store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
+		{"that folder has a further file", "a", With{Copy("0.log", remote+".log"), Write(remoteFolder+"readme", "x"), expanded(remoteFolder + "*")}, "partition store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
+		{"it has only the named log", "a", With{Copy("0.log", remote+".log"), expanded(remote + ".*")}, "file store/t-0-BwAAAAAAAAAAAAAAAAAAAA/0-CQAAAAAAAAAAAAAAAAAAAA.log"},
 		{"for a command that repeats and selects", "a", With{expanded("t-0/*"), repeats, scope(store.Scope{Selects: true})}, "partition 0/t-0"},
 		{"for one that repeats and has a filter", "a", With{expanded("t-0/*"), repeats, filter(logdir.Filter{Newest: 1})}, "partition 0/t-0"},
 		{"an archive in a log dir stays apart", "a", With{Archived, Rename("../packed.tar", "z.tar"), expanded("*")}, "log dir 0, log dir 0/z.tar/0"},
@@ -214,6 +218,7 @@ func TestNotes(t *testing.T) {
 		{"an archive of a stopped broker", "a", With{Stopped, Archived}, ""},
 		{"one of a running broker", "a", With{Packed("0.log")}, "was packed while"},
 		{"one with an empty partition", "a", With{Has("u-0", "a"), Remove("u-0/*"), Archived}, "has no files in u-0"},
+		{"that partition is beside the archive", "a", With{Stopped, Archived, Broker(1, "a", Remove("t-0/*"))}, ""},
 	}.Check(t, func(c *Cluster) string {
 		return Phrases(strings.Join(c.Open().Notes(), "\n"), "directory is empty", "outside any partition", "has archives",
 			"read this text as", "aren't Kafka's", "1 more file", "older than", "can't parse log.preallocate=yes", "can't confirm", "are not used", "was packed while", "has no files in u-0")
@@ -263,6 +268,7 @@ func TestWhatARunSaysAboutItsSelection(t *testing.T) {
 		{"only the checkpoint has the topic", "a", With{topics("t"), Remove("t-0")}, ""},
 		{"all segments are too old", "a", With{since(time.Now().Add(time.Hour))}, "no segment in it"},
 		{"the only named log is too old", "a", With{since(time.Now().Add(time.Hour)), Given("0.log")}, "no segment in it"},
+		{"a named checkpoint belongs to no segment", "a", With{filter(logdir.Filter{Newest: 1}), Given(HighWatermarks)}, ""},
 		{"a log dir without partitions has none to exclude", "", With{filter(logdir.Filter{Newest: 1}), Remove("t-0"), Checkpointed(None)}, ""},
 		{"a partition without segments isn't", "a", With{since(time.Now().Add(time.Hour)), Broker(1, "a", Remove("0.*"))}, "older than"},
 	}.Check(t, func(c *Cluster) string {

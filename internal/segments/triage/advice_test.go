@@ -320,6 +320,7 @@ func TestTheStepForIndexes(t *testing.T) {
 		{"another topic needs no such flag", "ab", With{wrong, otherInterval, alsoIn("u-0"), On("1", Topic("u", 0))}, rebuildInPlace + "--interval 0 0/t-0 && kafsck " + rebuildInPlace + "0/u-0"},
 		{"that keeps four partitions from sharing their log dir", "ab", With{wrong, otherInterval, alsoIn("u-0", "v-0", "w-0"), On("1", Topic("u", 0), Topic("v", 0), Topic("w", 0))}, rebuildInPlace + "--interval 0 0/t-0 && kafsck " + rebuildInPlace + "0/u-0 0/v-0 0/w-0"},
 		{"the command gets that node's metadata", "ab", With{wrong, otherInterval, Do(func(c *Cluster) { c.Options.Metadata = c.Path("../1") })}, rebuildInPlace + "--metadata 1 0/t-0"},
+		{"it gets the index size from --config too", "ab", With{wrong, otherInterval, Config("node.id=0 log.index.size.max.bytes=4000", "0")}, rebuildInPlace + "--config server.properties --interval 0 0/t-0"},
 		{"its own metadata has it", "ab", With{wrong, interval, Voters(0)}, rebuildInPlace + "0/t-0"},
 		{"recovery rebuilds it anyway", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
 		{"it was copied out and renamed", "ab", With{wrong, Copy("0.log", "../x/capture.log"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, rebuildInPlace + "x/capture.log"},
@@ -390,6 +391,14 @@ func TestLogsThatHaveLostTheirEndsInACrash(t *testing.T) {
 		s, found, _ := check(c, triage.Rules{})
 		return c.Short(fmt.Sprint(triage.LostEnds(s, found)))
 	})
+}
+
+// A support bundle has only the findings, and no files that could show a crash.
+func TestNoEndIsLostWithoutAStore(t *testing.T) {
+	torn := finding.At(finding.LogTornTail, "t-0/0.log")
+	if got := triage.LostEnds(nil, []*finding.Finding{&torn}); len(got) > 0 {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestUncheckedPartitions(t *testing.T) {
@@ -532,6 +541,7 @@ func TestTheStepForSingleFindings(t *testing.T) {
 		{"no broker loads that copy", With{copied}, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "explain segments-truncated"},
 		{"a copy has an orphan", With{copied}, finding.FileOrphan, finding.Warning, "0.index", finding.Detail{}, "put the missing"},
 		{"a log dir is in a log dir", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.IOError, finding.Error, "inner", finding.Detail{}, "sanity-check 0/inner"},
+		{"it has an unknown format", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.Unsupported, finding.Error, "inner", finding.Detail{}, "explain unsupported"},
 		{"a remote index", uploaded, finding.IndexSize, finding.Error, remote + ".index", finding.Detail{}, "rebuild-index --only-damaged --out-dir OUT store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
 		{"a remote log", uploaded, finding.BatchCRCMismatch, finding.Error, remote + ".log", finding.Detail{}, "download the files"},
 	} {

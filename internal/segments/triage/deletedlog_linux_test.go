@@ -42,6 +42,7 @@ func TestDeletedLogsWithoutAFinding(t *testing.T) {
 		{"a complete copy has replaced it", "ab|cd|e", With{hasLogsOpen, Copy("2.log", "../x"), Rename("../x", "2.log")}, ""},
 		{"only another partition was named", "ab|cd|e", With{Has("u-0", "a"), deleted, Given("u-0")}, ""},
 		{"the log dir was wiped", "ab|cd|e", With{hasLogsOpen, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
+		{"it was removed altogether", "ab|cd|e", With{hasLogsOpen, Remove(".")}, "start the rescue"},
 		{"the system doesn't show what its broker has open", "ab|cd|e", With{Running, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
 		{"its logs were only moved away", "ab|cd|e", With{hasLogsOpen, Rename("t-0", "../t-0"), Remove("*-checkpoint", "meta.properties")}, ""},
 		{"a stopped broker's log dir was wiped", "ab|cd|e", With{Remove("*")}, ""},
@@ -95,6 +96,18 @@ func TestWhichFindingsCallForARescue(t *testing.T) {
 		{"older ones can outlive their log", With{Running, Remove("0.log")}, reports{warning(finding.FileOrphan, "0.index")}, ""},
 		{"an archive has an emptied log", With{Empty("0.log"), Packed()}, reports{fault(finding.RecordsMissing, "../packed.tar/0/t-0/0.log").atByte(0)}, ""},
 	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "start the rescue") })
+}
+
+// The finding says that 0.log ends too early. The caller names no log dir whose broker should be examined.
+func TestALogThatMayHaveBeenPutBack(t *testing.T) {
+	putBack := With{Copy("0.log", "../x"), Rename("../x", "0.log"), Cut(1)}
+	Rows{
+		{"the broker writes to the deleted original", "ab", With{hasLogsOpen, putBack}, "start the rescue"},
+		{"only another log is deleted", "ab|c", With{hasLogsOpen, Cut(1), Remove("2.log")}, ""},
+	}.Check(t, func(c *Cluster) string {
+		cut := findingsOf(c, reports{fault(finding.RecordsMissing, "0.log").atByte(573)})
+		return Phrases(wording(triage.ForDeletedLog(c.Open(), nil, cut)), "start the rescue")
+	})
 }
 
 // A copy that cp -al has made shares .lock with the log dir, so it seems to have a running broker too.

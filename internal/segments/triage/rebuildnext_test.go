@@ -72,6 +72,7 @@ func TestTheStepAfterWritingIndexes(t *testing.T) {
 		{"in a log dir", "ab", wrong, "status 0"},
 		{"in two of its partitions", "ab", With{wrong, second, Has("v-0", ""), Given("t-0", "u-0")}, "status 0"},
 		{"in a named log", "ab|cd", With{wrong, Given("0.log")}, "status 0"},
+		{"in a log dir and a copy", "ab", With{wrong, Copy("t-0", "../x/u-0"), Given(".", "../x/u-0")}, "status 0 x/u-0"},
 		{"in a copy", "ab", With{wrongIndex("t-0", 0), Copied}, "sanity-check 0/t-0"},
 		{"in two named logs of copies", "ab|c", With{wrongIndex("t-0", 0), second, Copied, Given("0.log", "u-0/0.log")}, "sanity-check 0/t-0 0/u-0"},
 		{"in a chosen copy", "ab", With{wrongIndex("t-0", 0), second, Copied, topic("t")}, "sanity-check 0/t-0"},
@@ -100,6 +101,9 @@ func TestWhatTheStepAfterARebuildSays(t *testing.T) {
 		{"the new files are elsewhere", "ab", wrong, "replace the originals"},
 		{"the originals are read-only", "ab", With{wrong, readOnly}, "once its disk is writable"},
 	}.Check(t, phrases(rebuild.Options{OutDir: "out"}))
+	Rows{
+		{"a snapshot is no index", "a*|c", With{Stopped, Remove("2.snapshot")}, ""},
+	}.Check(t, phrases(rebuild.Options{Snapshots: true, OnlyDamaged: true}))
 	tooSmall := With{Stopped, KRaft(0), TopicConfig("index.interval.bytes", "0")}
 	Rows{
 		{"the topic's limit is too small", "abcdef", With{tooSmall, TopicConfig("segment.index.bytes", "24"), Given("t-0")}, "add --only-damaged"},

@@ -90,6 +90,7 @@ func TestTheStepForFindingsOfACopy(t *testing.T) {
 		{"zeros in another folder", nameless, reports{warning(finding.LogZeroTail, "../saved/2.log")}, "explain log-zero-tail"},
 		{"another log than the lacking one is torn", With{copied}, reports{fault(finding.RecordsMissing, "0.log"), warning(finding.LogTornTail, "2.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
 		{"its only log waits for a swap", With{Remove("0.*"), Suffix(".swap", "2.log"), copied}, reports{fault(finding.RecordsMissing, "0.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"it has no log, but the error is in a snapshot", With{Remove("t-0/*.log"), copied}, reports{fault(finding.SnapshotSize, "2.snapshot")}, "explain snapshot-size"},
 		{"a name has no offset", With{Write("t-0/x.log", ""), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "mkdir -p OUT && mkdir OUT/t-0 && mv 0/t-0/x.log OUT/t-0"},
 		{"that file has batches", With{Copy("0.log", "t-0/x.log"), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
 		{"it is read-only", With{Write("t-0/x.log", ""), copied, readOnly}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
@@ -111,7 +112,33 @@ func TestWhatSalvageGetsOfACopy(t *testing.T) {
 		{"empty logs have nothing to save", With{Empty("t-0/*.log"), copied}, lost, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
 		{"one of them has batches", With{Empty("0.log"), copied}, lost, "salvage 0/t-0 --out-dir OUT"},
 		{"a pending swap has batches", With{Copy("2.log", "2.log.swap"), Empty("t-0/*.log"), copied}, lost, "salvage 0/t-0 --out-dir OUT"},
+		{"one of two logs has only zeros", With{copied}, reports{fault(finding.LogZeroTail, "0.log").atByte(0)}, "salvage 0/t-0 --out-dir OUT"},
+		{"the only log has only zeros", With{Remove("2.*"), copied}, reports{fault(finding.LogZeroTail, "0.log").atByte(0)}, "salvage 0/t-0 --heal --out-dir OUT"},
 	}.check(t, gist)
+}
+
+// Most steps need a partition, so only damaged bytes in a log have one of their own.
+func TestTheStepForAFileOutsideAnyPartition(t *testing.T) {
+	const log, index = "../loose/a.log", "../loose/b.index"
+	files := With{loose("a.log"), Write(index, "")}
+	reportedRows{
+		{"a damaged batch", files, reports{fault(finding.BatchCRCMismatch, log).atByte(573)}, "salvage loose/a.log --out-dir OUT"},
+		{"the finding has no position", files, reports{fault(finding.BatchCRCMismatch, log)}, "explain batch-crc-mismatch"},
+		{"the log is empty", With{files, Empty(log)}, reports{fault(finding.BatchCRCMismatch, log).atByte(0)}, "explain batch-crc-mismatch"},
+		{"missing records", files, reports{fault(finding.RecordsMissing, log)}, "explain records-missing"},
+		{"a warning about zeros", files, reports{warning(finding.LogZeroTail, log)}, "explain log-zero-tail"},
+		{"an index entry may show a moved batch", files, reports{fault(finding.IndexOffsetMismatch, index).with(finding.Detail{BatchPosition: new(int64(0))})}, "explain index-offset-mismatch"},
+	}.check(t, gist)
+}
+
+func TestWhenOnlyTheEndOfALooseLogIsDamaged(t *testing.T) {
+	const log = "../loose/a.log"
+	zeros, batch := fault(finding.LogZeroTail, log).atByte(573), fault(finding.BatchCRCMismatch, log).atByte(573)
+	reportedRows{
+		{"zeros follow the batches", With{loose("a.log")}, reports{zeros}, "at the end of the log"},
+		{"a batch is damaged", With{loose("a.log")}, reports{batch}, ""},
+		{"there is a further fault", With{loose("a.log")}, reports{zeros, zeros.atByte(1146)}, ""},
+	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(step.Why, "at the end of the log") })
 }
 
 // The last finding of a row is the worst.
@@ -253,6 +280,7 @@ func TestTheStepForWhatWasLeftOut(t *testing.T) {
 		{"a copy lacks that log", "ab|c", With{indexes, Remove("2.log"), copied}, "put the missing"},
 		{"it lacks its first log", "ab|c", With{indexes, Remove("0.log"), copied}, "put the missing"},
 		{"the user has left a segment out", "ab|c", With{indexes, newest, copied}, ""},
+		{"a log that wasn't opened isn't missing", "ab", With{Do(func(c *Cluster) { c.Options.Scope.Logs = true }), copied}, ""},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		return gist(c, triage.ForLeftOut(s, s.Coverage()))

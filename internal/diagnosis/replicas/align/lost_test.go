@@ -134,6 +134,7 @@ func TestLost(t *testing.T) {
 		{"a third replica may have been further", []string{"1|232|4", "1<|.32|4"}, day, 0, "ok, ok"},
 		{"a follower has fetched gaps", []string{"1|23424|5", "1<|.3.24|5", "1234245"}, day, 0, "ok, ok, ok"},
 		{"replaced only past every cleaner", []string{"12|1|3", ".2<|1|3", "1213"}, day, 0, "ok, lost 0-0, ok"},
+		{"the same beside the only value of a key", []string{"1245|1|3", ".2.5<|1|3", "124513"}, day, 0, "ok, lost 0-0 lost 2-2, ok"},
 		{"a repair has lowered the cleaner's offset", []string{"121|3", ".2<1|3", "1213"}, day, 0, "ok, ok, ok"},
 		{"a cleaner was stopped halfway", []string{"132|12|4", ".3.<|12|4", "132124"}, day, 0, "ok, ok, ok"},
 

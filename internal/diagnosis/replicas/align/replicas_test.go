@@ -197,6 +197,22 @@ func TestTheSameBatchAtTwoOffsets(t *testing.T) {
 	}.check(t, merged)
 }
 
+// The replicas have the same batch at the offsets 3 and 5. A producer may have sent it twice, if damage hides a copy.
+func TestWhenDamageExplainsTheSameBatchAtTwoOffsets(t *testing.T) {
+	two := pictures{"12.4...89|<5", "12.4...89|<5"}
+	moved := On("1", Shift(3, 5), Empty("0.*index"))
+	rows{
+		{"there is no damage", two, With{moved}, "differs"},
+		{"it is before the earlier copy", two, With{moved, Corrupt(1)}, ""},
+		{"it is after the earlier copy", two, With{moved, Corrupt(7)}, ""},
+		{"it is before the later copy", two, With{moved, On("1", Corrupt(1))}, ""},
+		{"the earlier copy had to be corrected", two, With{moved, Flip(3)}, ""},
+		{"the later copy had to be corrected", two, With{moved, On("1", Flip(5))}, ""},
+	}.check(t, func(c *Cluster, s *store.Store, replicas []*logdir.Partition) string {
+		return Phrases(differences(c, s, replicas), "differs", "fails")
+	})
+}
+
 // Merging must not bring back what compaction has removed. A digit is a record with that key.
 func TestTheMostCompactedVersionIsKept(t *testing.T) {
 	rows{
