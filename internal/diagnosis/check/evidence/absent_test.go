@@ -19,6 +19,11 @@ var (
 	unused = Remove(RecoveryPoints, HighWatermarks)
 )
 
+// listedAs replaces the lines of both checkpoints by one for a topic and a partition, which needn't be valid.
+func listedAs(topicAndPartition string) Change {
+	return With{Write(RecoveryPoints, "0\n1\n"+topicAndPartition+" 2\n"), Copy(RecoveryPoints, HighWatermarks)}
+}
+
 // absent describes the partitions that the log dir lacks, each with its findings.
 func absent(_ *Cluster, d *evidence.Dir) string {
 	var texts []string
@@ -49,6 +54,7 @@ func TestAPartitionThatAKRaftBrokerLacks(t *testing.T) {
 		{"it was set aside, as the only replica", "ab", With{KRaft(0), Suffix(Stray, "t-0")}, ""},
 		{"it was set aside, as one of two", "ab", With{KRaft(0, 1), Stopped, Suffix(Stray, "t-0")}, "t-0 lost 0-1"},
 		{"an earlier topic was set aside", "ab", With{KRaft(0), Stopped, otherTopicID, Suffix(Stray, "t-0")}, "t-0 lost 0-1"},
+		{"a partition that the topic lacks was set aside", "ab", With{KRaft(0), Stopped, Rename("t-0", "t-1"+Stray)}, "t-0 lost 0-1"},
 		{"its future replica is here", "ab", With{KRaft(0), Suffix(Future, "t-0")}, ""},
 		{"its future replica is on another disk", "ab", With{KRaft(0), secondKRaftDisk(), Rename("t-0", "../b/t-0"+Future)}, "t-0 lost 0-1"},
 		{"it is on another disk", "ab", With{KRaft(0), secondKRaftDisk(), Rename("t-0", "../b/t-0")}, ""},
@@ -82,13 +88,15 @@ func TestAPartitionThatAZooKeeperBrokerLacks(t *testing.T) {
 		{"only the high watermarks do", "ab", With{neighbor, gone, RecoveryPoint(None)}, ""},
 		{"it waits for its deletion", "ab", With{neighbor, Suffix(Deleting, "t-0")}, ""},
 		{"it was set aside", "ab", With{neighbor, Suffix(Stray, "t-0")}, ""},
-		{"the line has no valid topic", "ab", With{Write(RecoveryPoints, "0\n1\n.. 0 2\n"), Write(HighWatermarks, "0\n1\n.. 0 2\n")}, ""},
-		{"the line has no valid partition", "ab", With{Write(RecoveryPoints, "0\n1\nu -1 2\n"), Write(HighWatermarks, "0\n1\nu -1 2\n")}, ""},
+		{"the line has no valid topic", "ab", With{listedAs(".. 0")}, ""},
+		{"the line has no valid partition", "ab", With{listedAs("u -1")}, ""},
 
 		{"an old release keeps the last line of a disk", "ab", With{gone}, "t-0 uncertain 0-1"},
 		{"a directory id shows a newer release", "ab", With{gone, Meta("version=0 broker.id=0 directory.id=" + DiskID("0").String())}, "t-0 lost 0-1"},
 		{"it doesn't keep two lines", "ab", With{gone, twoLines}, "t-0 lost 0-1; u-0 lost 0-0"},
 		{"Kafka 1.0 keeps all lines", "ab", With{gone, twoLines, Release(1, 0)}, "t-0 uncertain 0-1; u-0 uncertain 0-0"},
+		{"it rewrites them while a partition is left", "ab", With{gone, neighbor, Release(1, 0)}, "t-0 lost 0-1"},
+		{"a migrated broker has no such release", "ab", With{gone, Topic("t", 0), Config(onlyBroker, "0")}, "t-0 lost 0-1"},
 		{"Kafka 2.6 doesn't keep two", "ab", With{gone, twoLines, Release(2, 6)}, "t-0 lost 0-1; u-0 lost 0-0"},
 		{"Kafka 2.6 keeps one", "ab", With{gone, Release(2, 6)}, "t-0 uncertain 0-1"},
 		{"Kafka 2.7 keeps none", "ab", With{gone, Release(2, 7)}, "t-0 lost 0-1"},
@@ -108,6 +116,8 @@ func TestAPartitionThatARunningBrokerLacks(t *testing.T) {
 		{"only the recovery points do", "ab", With{neighbor, gone, HighWatermark(None), Running}, ""},
 		{"its high watermark is 0", "ab", With{neighbor, gone, HighWatermark(0), Running}, "t-0 doubtful 0-1"},
 		{"it had no records", "", With{neighbor, gone, Running}, ""},
+		{"the line has no valid topic", "ab", With{listedAs(".. 0"), Running}, ""},
+		{"the line has no valid partition", "ab", With{listedAs("u -1"), Running}, ""},
 		{"it waits for its deletion", "ab", With{neighbor, Suffix(Deleting, "t-0"), Running}, ""},
 		{"an old release keeps the last line of a disk", "ab", With{gone, Running}, "t-0 uncertain 0-1"},
 		{"the checkpoints are older than the archive", "ab", With{neighbor, gone, Packed()}, "t-0 doubtful 0-1"},
@@ -130,7 +140,8 @@ func TestSuspicionsAboutAbsentPartitions(t *testing.T) {
 	rows{
 		{"it is there", "ab", nil, ""},
 		{"both checkpoints list it", "ab", With{gone}, "listed, lacked, suspected, may lack"},
-		{"the lines have no valid name", "ab", With{Write(HighWatermarks, "0\n2\nt -1 5\n.. 0 5\n"), Copy(HighWatermarks, RecoveryPoints)}, ""},
+		{"the line has no valid topic", "ab", With{listedAs(".. 0")}, ""},
+		{"the line has no valid partition", "ab", With{listedAs("u -1")}, ""},
 		{"both list it at 0", "", With{gone}, "lacked, suspected, may lack"},
 		{"only the recovery points do", "ab", With{gone, HighWatermark(None)}, "listed"},
 		{"a new partition has no recovery point", "ab", With{neighbor, gone, RecoveryPoint(None)}, "listed, lacked, suspected"},
@@ -187,5 +198,26 @@ func TestTheEndOfARunningLog(t *testing.T) {
 			If(state.Findings != nil && state.IsAboutEnd(&state.Findings[0]), "about the end"),
 			If(state.EndsBeforeWatermark(firstPartition(c, d)), "before the watermark"),
 		)
+	})
+}
+
+// Only the partition's own files showed how much retention had deleted.
+func TestTheMessageAboutAnAbsentPartition(t *testing.T) {
+	rows{
+		{"it had records", "ab", With{KRaft(0), Stopped, gone}, "up to 2 offsets, directory is missing"},
+		{"they were all deleted", "ab", With{KRaft(0), Stopped, gone, LogStart(2)}, "all deleted"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
+		return Phrases(d.Absent(logdir.Filter{})[0].Findings[0].Message, "up to 2 offsets", "directory is missing", "all deleted")
+	})
+}
+
+// The broker still has a log of the deleted directory open.
+func TestAnAbsenceThatAnOpenLogProves(t *testing.T) {
+	rows{
+		{"the high watermark shows the offsets", "ab", With{gone, Running}, "lost 0-1"},
+		{"the checkpoints were deleted too", "ab", With{gone, unused, Running}, "lost, still uses 1 log"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		found := d.AbsentWithLastCopies(t0, []logdir.DeletedLog{{Place: c.Path("0.log")}}).Findings
+		return Those(If(true, describe(found)), If(strings.Contains(found[0].Message, "still uses 1 log"), "still uses 1 log"))
 	})
 }

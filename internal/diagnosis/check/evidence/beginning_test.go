@@ -31,6 +31,7 @@ func TestALogThatBeginsAfterItsEpoch(t *testing.T) {
 		{"the broker has moved the epoch", "~~cd", nil, ""},
 		{"somebody has deleted a segment", "ab|cd", With{firstIsGone}, "lost 0-1"},
 		{"the log has no epochs", "ab|cd", With{firstIsGone, noEpochs}, ""},
+		{"the log has no snapshots", "ab|cd", With{firstIsGone, noSnapshots}, "lost 0-1"},
 		{"without epochs, its indexes prove it", "ab|cd", With{Remove("0.log"), noEpochs}, "lost 0-1"},
 		{"the epoch extends what indexes prove", "a|bc|d", With{firstIsGone, Remove("1.log")}, "lost 0-2"},
 		{"retention explains what they don't prove", "a|bc|d", With{firstIsGone, Remove("1.log"), After(8 * day)}, "lost 1-2"},
@@ -41,7 +42,7 @@ func TestALogThatBeginsAfterItsEpoch(t *testing.T) {
 		{"the broker was deleting it", "ab|cd", With{Suffix(".deleted", "0.*")}, ""},
 		{"the broker was deleting only a part", "a|b|cd", With{Suffix(".deleted", "0.*"), Remove("1.*")}, "lost 1-1"},
 		{"only its indexes were being deleted", "ab|cd", With{Remove("0.log"), Suffix(".deleted", "0.*")}, "lost 0-1"},
-		{"the leftover has another suffix", "ab|cd", With{Suffix(".cleaned", "0.*")}, "lost 0-1"},
+		{"the leftover has another suffix", "ab|cd", With{KRaft(0), both, Suffix(".cleaned", "0.*")}, "lost 0-1"},
 		{"the leftover is of the first remaining log", "ab|cd|e", With{firstIsGone, Copy("2.log", "2.log.deleted")}, "lost 0-1"},
 		{"no retention applies to the topic", "ab|cd", With{KRaft(0), compacted, Suffix(".deleted", "0.*")}, "lost 0-1"},
 		{"the cleaner had shortened the deleted log", "a.|<cd", With{KRaft(0), both, Suffix(".deleted", "0.*")}, ""},
@@ -91,10 +92,12 @@ func TestRetentionMayHaveDeletedTheBeginning(t *testing.T) {
 		{"nothing dates them, but they never expire", "ab|", With{limit("retention.ms", "-1")}, "lost 0-1"},
 		{"only the snapshot dates them", "a*|", With{firstIsGone}, "lost 0-1"},
 		{"damage hides their age", "ab|", With{firstIsGone, Zeros("2.log", 100)}, "lost 0-1"},
+		{"the producer has sent no timestamps", "ab|c", With{firstIsGone, recordWithoutTime(2), noIndexes}, "lost 0-1"},
 
 		{"a segment has outlived the default", "ab|c|d|e", With{firstIsGone, laterRoll(8 * day), After(9 * day)}, "lost 0-1"},
 		{"it has done so by only an hour", "ab|c|d|e", With{firstIsGone, laterRoll(7*day + time.Hour), After(9 * day)}, "doubtful 0-1"},
 		{"it has outlived a known limit", "ab|c|d|e", With{limit("retention.ms", "1000"), laterRoll(8 * day), After(9 * day)}, "uncertain 0-1"},
+		{"nothing shows when it was closed", "ab|c|d|e", With{firstIsGone, recordWithoutTime(3), laterRoll(8 * day), After(9 * day)}, "doubtful 0-1"},
 	}.check(t, findings)
 }
 
@@ -290,4 +293,11 @@ func TestWhatSuggestsThatOffset2WasWritten(t *testing.T) {
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		return fmt.Sprint(evidence.HasReached(firstPartition(c, d), 2))
 	})
+}
+
+func TestOnlyTheFirstLogHasAGapBeforeIt(t *testing.T) {
+	c := Changed(t, "ab|cd")
+	if gap, exists := evidence.GapBefore(firstPartition(c, firstDir(c)), 2); exists {
+		t.Errorf("got %v", gap)
+	}
 }

@@ -11,6 +11,7 @@ import (
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -28,6 +29,8 @@ func TestWhichMetadataDescribesALogDir(t *testing.T) {
 		{"the longer one is damaged later", "a", With{KRaft(0), peer(1, longer, Topic("v", 0), CorruptMetadata(5))}, "1"},
 		{"its own is damaged after the other's end", "a", With{KRaft(0), Topic("u", 0), CorruptMetadata(4), peer(1, KRaft(0))}, "1"},
 		{"its own is intact for longer", "a", With{KRaft(0), Topic("u", 0), CorruptMetadata(5), peer(1, KRaft(0))}, "0"},
+		{"both are damaged, and the other is longer", "a", With{KRaft(0), tornMetadata, peer(1, longer, Topic("v", 0), CorruptMetadata(2))}, "1"},
+		{"both are damaged, and its own is longer", "a", With{KRaft(0), Topic("u", 0), CorruptMetadata(1), peer(1, KRaft(0), tornMetadata)}, "0"},
 
 		{"it is of another cluster", "a", With{Formatted, peer(1, longer, Meta("version=1 node.id=1 cluster.id=x"))}, ""},
 		{"it has registered the broker's disk", "a", With{Formatted, peer(1, Register(0, "0"))}, "1"},
@@ -56,6 +59,7 @@ func TestWhichMetadataDescribesALogDir(t *testing.T) {
 		{"no configuration ties it to the cluster", "a", With{blankMetadata, unused, peer(1, Register(0, "old"))}, "0"},
 		{"a broker has run on it since", "a", With{blankMetadata, peer(1, Register(0, "old")), Config(oneOfThree, "0")}, "0"},
 		{"another whole node has the same id", "a", With{Formatted, Metadata(), Disk("b", Formatted, longer)}, "0"},
+		{"the operator has named that node's copy", "a", With{Formatted, Metadata(), Disk("b", Formatted, longer, namedMetadata)}, "b"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		if d.Cluster == nil {
 			return ""
@@ -109,6 +113,8 @@ func TestAControllerThatHasForgottenItsLeadership(t *testing.T) {
 		{"that node is of another cluster", "a", With{forgetful, peer(1, Metadata(), Voters(0, 1, 2), Meta("version=1 node.id=1 cluster.id=x"))}, ""},
 		{"the log has a later epoch", "a", With{forgetful, laterEpoch, peer(1, Metadata(), Voters(0, 1, 2))}, ""},
 		{"it has the file", "a", With{forgetful, Voters(0, 1, 2), peer(1, Metadata(), Voters(0, 1, 2))}, ""},
+		{"a damaged file has its own finding", "a", With{forgetful, Write(QuorumState, "x"), peer(1, Metadata(), Voters(0, 1, 2))}, ""},
+		{"a copy of no known node names it", "a", With{forgetful, peer(1, Topic("t", 0), Voters(0, 1, 2), noMeta)}, ""},
 		{"it is running", "a", With{forgetful, peer(1, Metadata(), Voters(0, 1, 2)), Running}, ""},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		ref, _ := d.Listing.Ref(logdir.MetadataTopic, 0)
@@ -155,6 +161,7 @@ func TestANodeOutsideADynamicQuorum(t *testing.T) {
 	rows{
 		{"the log is intact", "a", node2, "true"},
 		{"the log is damaged", "a", With{node2, tornMetadata}, "false"},
+		{"damage can't hide a voter of a static quorum", "a", With{Meta("version=1 node.id=2 cluster.id=c"), Metadata(), Voters(0, 1), tornMetadata}, "true"},
 		{"it has only registered as a broker", "a", With{node2, Register(2), tornMetadata}, "true"},
 		{"it has registered as both", "a", With{node2, Register(2), RegisterController(2), tornMetadata}, "false"},
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.Broker.Role == evidence.RoleBroker) })
@@ -186,9 +193,13 @@ func TestCountingDisks(t *testing.T) {
 	rows{
 		{"nothing lists them", "a", nil, "0 0 0, unknown"},
 		{"log.dirs lists them", "a", With{Config(withZooKeeper, "x", "y")}, "0 0 1"},
+		{"nothing ties the log dir to that configuration", "a", With{noMeta, Config(withZooKeeper, "x", "y")}, "0 0 0"},
+		{"the broker hasn't registered", "a", With{Formatted, Metadata()}, "0 0 0, unknown"},
 		{"both were given", "a", With{twoDisks, Disk("b", Formatted)}, "2 0 0"},
 		{"one wasn't given", "a", twoDisks, "2 1 1"},
 		{"that one has failed", "a", With{twoDisks, Register(0, "0")}, "2 1 1"},
+		{"another broker's disk doesn't replace it", "a", With{twoDisks, peer(1)}, "2 1 1"},
+		{"nor does an empty disk that the broker has used", "a", With{twoDisks, Register(0, "0", "b", "c"), Disk("c", Formatted, Stopped)}, "3 1 1"},
 		{"it has lost its directory id", "a", With{twoDisks, Disk("b", Meta("version=1 node.id=0 cluster.id=c"), neighbor)}, "2 0 0"},
 		{"an empty disk without an id is a new one", "a", With{twoDisks, Disk("b", Meta("version=1 node.id=0 cluster.id=c"))}, "2 1 0"},
 		{"it has lost its meta.properties", "a", With{twoDisks, Disk("b", neighbor)}, "2 0 0"},
@@ -240,4 +251,67 @@ func TestWhenACopyOfTheMetadataIsUndamaged(t *testing.T) {
 		replayed, _ := evidence.Replay(c.Context(), open(c, d.Listing.Partitions[0])) // the last row has an error
 		return fmt.Sprint(replayed.Undamaged)
 	})
+}
+
+// The result has the other log dirs that may be a backup of the first one, or its original.
+func TestTwins(t *testing.T) {
+	backup := Disk("b", Copy("../0", "."))
+	rows{
+		{"another disk", "a", With{secondDisk(neighbor)}, ""},
+		{"a backup", "a", With{backup}, "b"},
+		{"log.dirs has the disk", "a", With{backup, Config(withZooKeeper, "0")}, "b"},
+		{"log.dirs has the backup", "a", With{backup, Config(withZooKeeper, "b")}, "b"},
+		{"log.dirs has both", "a", With{backup, Config(withZooKeeper, "0", "b")}, ""},
+		{"without ids, they may be two brokers", "a", With{noMeta, backup}, ""},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return namesOf(d.Twins()...) })
+}
+
+// Only other files show that a metadata log was longer. KRaft writes the offsets 0 to 3.
+func TestTheLostEndOfAMetadataLog(t *testing.T) {
+	rows{
+		{"it is complete", "a", With{KRaft(0), metadataEpochs("1 0")}, "current"},
+		{"an epoch begins at its end", "a", With{KRaft(0), metadataEpochs("1 0", "2 4")}, "current"},
+		{"an epoch begins later", "a", With{KRaft(0), metadataEpochs("1 0", "2 6")}, "lost 4-5"},
+		{"only a snapshot is left", "a", With{KRaft(0), MetadataSnapshot(2, nil), withoutMetadataSegments}, "error metadata-log-missing"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		loss, isLost := evidence.LostEndOfMetadata(open(c, d.Listing.Partitions[0]), d.Cluster.LastOffset)
+		return Those(If(d.Cluster.Current(), "current"), If(isLost, describe([]finding.Finding{loss})))
+	})
+}
+
+// metadataEpochs writes the leader epochs of the metadata log. Each line has an epoch and its first offset.
+func metadataEpochs(lines ...string) Change {
+	return Write(MetadataDir+"/leader-epoch-checkpoint", fmt.Sprintf("0\n%d\n%s\n", len(lines), strings.Join(lines, "\n")))
+}
+
+// withoutMetadataSegments leaves a metadata directory that has been in use, but has no log.
+var withoutMetadataSegments = With{metadataEpochs("1 0"), Remove(MetadataLog)}
+
+// A node refuses to start if its first segment begins after its newest snapshot (KafkaMetadataLog.recoverSnapshots).
+func TestWhichGapAtTheStartOfAMetadataLogStopsANode(t *testing.T) {
+	metadata := Rename("t-0", MetadataDir)
+	rows{
+		{"the first segment is gone", "~~cd", With{metadata}, "does not start"},
+		{"it is only empty", "..|cd", With{metadata}, ""},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return Phrases(evidence.MetadataGapAtStart(open(c, d.Listing.Partitions[0])).Broker, "does not start")
+	})
+}
+
+// The dynamic settings of the active controller can enable unclean elections.
+func TestWhichNodesMayBeTheController(t *testing.T) {
+	rows{
+		{"the voters", "a", With{KRaft(0), Voters(1, 2), brokerConfig("3", "log.retention.ms", "1")}, "[1 2]"},
+		{"a registered controller too", "a", With{KRaft(0), Voters(1), RegisterController(2)}, "[1 2]"},
+		{"without either, a node that has settings", "a", With{KRaft(0), brokerConfig("3", "log.retention.ms", "1")}, "[3]"},
+		{"a topic with such a name is no node", "a", With{KRaft(0), Topic("3", 0), Metadata(cluster.TopicConfigRecord("3", "retention.ms", "1"))}, "[]"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.Cluster.PossibleControllers()) })
+}
+
+// brokerConfig sets a dynamic config of a node.
+func brokerConfig(node, name, value string) Change {
+	const brokerResource = 4
+	record := cluster.TopicConfigRecord(node, name, value)
+	record.Get("resourceType").Int = brokerResource
+	return Metadata(record)
 }

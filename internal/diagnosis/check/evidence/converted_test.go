@@ -21,6 +21,12 @@ func TestConvertedLineEndings(t *testing.T) {
 		}
 		return With{Write("0.log", bytes.ReplaceAll(segment.Data, []byte(from), []byte(to))), noIndexes}
 	}
+	// binary has so many CRs and LFs that some pairs would occur by chance.
+	binary := strings.Repeat("a\rb\nc\r\n", 100)
+	oneBatch := func(value, from, to string) With {
+		batch := batchtest.NewBatch(0, 1000, batchtest.KV("k", value)).Encode()
+		return With{Write("0.log", bytes.ReplaceAll(batch, []byte(from), []byte(to))), noIndexes}
+	}
 	rows{
 		{"nothing was converted", "abc", copied("x\ny", "", ""), ""},
 		{"other bytes were replaced", "abc", copied("x\ny", "x", "z"), ""},
@@ -28,20 +34,13 @@ func TestConvertedLineEndings(t *testing.T) {
 		{"one was removed from each batch", "abc", copied("x\r\ny", "\r\n", "\n"), "0-2"},
 		{"too many were removed to put them back", "abc", copied(strings.Repeat("line\r\n", 50), "\r\n", "\n"), "0-2"},
 		{"only a header is left", "abc", With{Write("0.log", batchtest.OneRecord(0)[:61]), noIndexes}, ""},
+		{"the last batch has lost them from binary data", "a", With{oneBatch(binary, "\r\n", "\n")}, "0-0"},
+		{"it lacks more bytes than it has line feeds", "a", With{oneBatch(binary, "c\r\n", "")}, ""},
+		{"it lacks no byte", "a", With{oneBatch(binary, "c\r\n", "cc\n")}, ""},
+		{"a text without CRs lacks a few bytes", "a", With{oneBatch(strings.Repeat("line\n", 50)+"the end", "the end", "")}, ""},
 		{"the log has garbage", "abc", With{Write("0.log", batchtest.Noise(1, 500)), noIndexes}, ""},
 		{"the log was only truncated", "abc", With{Tear(2)}, ""},
-	}.check(t, func(c *Cluster, d *evidence.Dir) string {
-		damage := stateOf(c, d, evidence.Known{}).Damage
-		conversion := evidence.Converted(firstPartition(c, d).Segments[0].Log, damage)
-		if conversion == nil {
-			return ""
-		}
-		ofIndex, ofOtherLog := finding.At(finding.IndexSize, c.Path("0.index")), finding.At(finding.LogGarbage, c.Path("3.log"))
-		if !conversion.Caused(damage[0]) || !conversion.Caused(&ofIndex) || conversion.Caused(&ofOtherLog) {
-			c.Error("it explains the wrong findings")
-		}
-		return fmt.Sprintf("%d-%d", conversion.Finding.Offset, conversion.Finding.LastOffset)
-	})
+	}.check(t, convertedOffsets)
 }
 
 func TestWhichFindingsANewerKafkaMayCause(t *testing.T) {
@@ -81,4 +80,37 @@ func TestWhichDamageAConversionExplains(t *testing.T) {
 			t.Errorf("at %d: got %t", position, got)
 		}
 	}
+	for file, want := range map[string]bool{"0.index": true, "3.log": false} {
+		if got := conversion.Caused(&finding.Finding{File: c.Path(file)}); got != want {
+			t.Errorf("%s: got %t", file, got)
+		}
+	}
+}
+
+// A conversion is ruled out once it has failed to explain the first three damaged places.
+func TestAConversionBesideOtherDamage(t *testing.T) {
+	const converted, damaged = "x\ny", "good"
+	places := func(values ...string) With {
+		segment := batchtest.NewSegment(0)
+		for i, value := range values { // an intact batch separates each place from the next
+			segment.Add(batchtest.NewBatch(int64(2*i), 1000, batchtest.KV("k", value)))
+			segment.Add(batchtest.NewBatch(int64(2*i+1), 1000, batchtest.KV("k", "v")))
+		}
+		log := strings.NewReplacer(converted, "x\r\ny", damaged, "evil").Replace(string(segment.Data))
+		return With{Write("0.log", log)}
+	}
+	rows{
+		{"it is the third place", "", places(damaged, damaged, converted), "4-4"},
+		{"it is the fourth", "", places(damaged, damaged, damaged, converted), ""},
+		{"it is the first", "", places(converted, damaged, damaged, damaged), "0-0"},
+	}.check(t, convertedOffsets)
+}
+
+// convertedOffsets returns the offsets of the batches that a conversion has damaged in the first log.
+func convertedOffsets(c *Cluster, d *evidence.Dir) string {
+	conversion := evidence.Converted(firstPartition(c, d).Segments[0].Log, stateOf(c, d, evidence.Known{}).Damage)
+	if conversion == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d-%d", conversion.Finding.Offset, conversion.Finding.LastOffset)
 }

@@ -9,6 +9,7 @@ import (
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -36,6 +37,8 @@ var (
 	noMeta = Remove("meta.properties")
 	// single is the only node of a KRaft cluster.
 	single = With{KRaft(0), Voters(0)}
+	// restored is what rebuild-metadata writes.
+	restored = Write("bootstrap.checkpoint", cluster.AppendCheckpoint(nil, 0, 1, []cluster.Record{cluster.TopicRecord("t", TopicID("t"))}))
 	// wholeBroker makes the run read a configuration as kafsck status does, with all its log dirs.
 	wholeBroker = Do(func(c *Cluster) { c.Options.ConfigDirs = true })
 )
@@ -53,6 +56,7 @@ func TestAnUnformattedLogDir(t *testing.T) {
 		{"its release has no KRaft", "a", With{noMeta, Release(2, 7)}, ""},
 		{"its release has only KRaft", "a", With{noMeta, Release(4, 0)}, "error " + unformatted},
 		{"a KRaft disk doesn't exist", "a", With{single, wholeBroker, Config(onlyVoter, "0", "b")}, "b: error " + unformatted},
+		{"a ZooKeeper disk doesn't exist", "a", With{wholeBroker, Config(withZooKeeper, "0", "b")}, "b: warning log-dir-missing"},
 		{"an empty directory beside a KRaft disk", "a", With{single, wholeBroker, Disk("b")}, "b: error " + unformatted},
 		{"an empty directory beside a ZooKeeper disk", "a", With{wholeBroker, Disk("b")}, "b: warning log-dir-missing"},
 		{"all its partitions belong to the KRaft broker", "a", With{single, Topic("u", 0), OnDisk("u", "b"), Disk("b", neighbor)}, "b: error " + unformatted},
@@ -77,6 +81,7 @@ func TestTheIDsOfALogDir(t *testing.T) {
 		{"the configuration is for node 0", "a", With{Meta("version=0 broker.id=1"), Config(withZooKeeper, "0")}, "error node-id-mismatch"},
 		{"the configuration has no id", "a", With{Config(noID, "0")}, ""},
 		{"neither has an id", "a", With{noMeta, Config(noID, "0")}, "error node-id-mismatch"},
+		{"a power cut has emptied meta.properties", "a", With{Empty("meta.properties"), Config(noID, "0")}, "error node-id-mismatch"},
 		{"a disk that wasn't given may have it", "a", With{noMeta, Config(noID, "x")}, "warning node-id-mismatch"},
 		{"another disk has it", "a", With{noMeta, secondDisk(), Config(noID, "0", "b")}, ""},
 		{"neither disk has it", "a", With{noMeta, Disk("b", neighbor), Config(noID, "0", "b")}, "error node-id-mismatch"},
@@ -86,6 +91,7 @@ func TestTheIDsOfALogDir(t *testing.T) {
 
 		{"two nodes share a topic id, but no cluster id", "a", With{single, peer(1, asBroker, ofCluster("x"))}, "1: error cluster-id-mismatch"},
 		{"the first one is outvoted", "a", With{single, ofCluster("x"), peer(1, asBroker), peer(2, Metadata(), Voters(9))}, "error cluster-id-mismatch"},
+		{"one also has a topic of its own", "a", With{single, peer(1, asBroker, ofCluster("x"), Has("a-0", "a"))}, "1: error cluster-id-mismatch"},
 		{"they are two clusters", "a", With{single, peer(1, asBroker, ofCluster("x"), otherTopicID)}, ""},
 		{"neither has a topic id", "a", With{Meta("version=0 broker.id=0 cluster.id=c"), noTopicID, Broker(1, "a", Meta("version=0 broker.id=1 cluster.id=x"), noTopicID)}, ""},
 		{"one has no cluster id", "a", With{Meta("version=0 broker.id=0 cluster.id=c"), Broker(1, "a")}, ""},
@@ -110,6 +116,9 @@ func TestLogDirsThatABrokerCantUseTogether(t *testing.T) {
 		{"the first is a new disk", "a", With{inC, gone, unused, Disk("b", inX, neighbor)}, "b: error " + conflict},
 		{"the broker has registered several disks", "a", With{single, Register(0, "0", "b"), Disk("b", Meta("version=1 node.id=0 cluster.id=x"), neighbor, Stopped)}, "b: error " + conflict + ", warning metadata-log-missing"},
 		{"only meta.properties was copied", "a", With{single, Disk("b", Copy("../0/meta.properties", "meta.properties"), neighbor)}, "b: error " + conflict},
+		{"a new disk and its backup", "a", With{Formatted, gone, unused, backup}, "b: warning " + conflict},
+		{"one lacks the cluster id, which old releases refuse", "a", With{Disk("b", inC, neighbor)}, "warning " + conflict},
+		{"a directory id shows Kafka 3.7 or later", "a", With{Disk("b", Meta("version=0 broker.id=0 cluster.id=c directory.id="+DiskID("b").String()), neighbor)}, ""},
 		{"each has a metadata log", "a", With{single, Disk("b", Formatted, Metadata(), Voters(0))}, "b: warning " + conflict},
 		{"log.dirs has the disks of two brokers", "a", With{Broker(1, "a", gone, unused), Config("zookeeper.connect=h:1", "0", "1")}, "1: error " + conflict},
 		{"the configuration shows which one is wrong", "a", With{Broker(1, "a", gone, unused), Config(withZooKeeper, "0", "1")}, "1: error node-id-mismatch"},
@@ -124,12 +133,15 @@ func TestDisksThatAreMissing(t *testing.T) {
 	rows{
 		{"log.dirs has both disks", "a", With{hadB, Disk("b", Formatted, neighbor), Config(onlyVoter, "0", "b")}, ""},
 		{"log.dirs lacks a disk", "a", With{hadB, Config(onlyVoter, "0")}, missing},
+		{"the operator has given that disk", "a", With{hadB, Disk("b", Formatted, neighbor), Config(onlyVoter, "0")}, missing},
 		{"Kafka has unregistered that failed disk", "a", With{hadB, Register(0, "0"), Config(onlyVoter, "0")}, missing},
 		{"the operator may have left it out", "a", hadB, ""},
 		{"its partition is here now", "a", With{hadB, neighbor, Config(onlyVoter, "0")}, ""},
 		{"only a stray of that name is here", "a", With{hadB, Mkdir("u-0" + Stray), Config(onlyVoter, "0")}, missing},
 		{"it had no partition", "a", With{single, Register(0, "0", "b"), Config(onlyVoter, "0")}, ""},
 		{"a new disk has replaced it", "a", With{hadB, Disk("new", Formatted), Config(onlyVoter, "0", "new")}, "new: " + missing},
+		{"the new disk wasn't given", "a", With{hadB, Disk("new", Formatted, Withheld), Config(onlyVoter, "0", "new")}, missing},
+		{"a broker has used that disk before", "a", With{hadB, Disk("new", Formatted, Stopped), Config(onlyVoter, "0", "new")}, missing},
 		{"a third disk was there before", "a", With{hadB, Register(0, "0", "b", "c"), Disk("c", Formatted), Config(onlyVoter, "0", "c")}, missing},
 		{"it has lost its directory id", "a", With{hadB, Disk("b", withoutID, neighbor)}, "b: warning log-dir-unformatted"},
 		{"the disk without an id has other partitions", "a", With{hadB, Disk("b", withoutID, Has("v-0", "a"))}, ""},
@@ -145,9 +157,11 @@ func TestDisksThatAreMissing(t *testing.T) {
 	}.check(t, mismatches)
 }
 
+// inner makes a subdirectory look like a log dir.
+func inner(name string) Change { return Write(name+"/meta.properties", "version=0\nbroker.id=0\n") }
+
 func TestMistakesInLogDirs(t *testing.T) {
 	const wrong = "error log-dirs-wrong"
-	inner := func(name string) Change { return Write(name+"/meta.properties", "version=0\nbroker.id=0\n") }
 	rows{
 		{"it names the log dir", "a", With{Config(withZooKeeper, "0")}, ""},
 		{"it names the directory above", "a", With{wholeBroker, Withheld, Config(withZooKeeper, ".")}, wrong},
@@ -192,6 +206,7 @@ func TestLookInto(t *testing.T) {
 		{"it has a newer log dir, and then a backup", "ab", With{On("0/old/a", Mkdir("."), Meta("version=0 broker.id=0"), Has("t-0", "abc")), On("0/old/b", Mkdir("."), Meta("version=0 broker.id=0"), Has("t-0", "ab"))}, "may be newer"},
 		{"it has a log dir that is named like a partition", "ab", With{On("0/old/kafka-1", Mkdir("."), Meta("version=0 broker.id=0"), Has("t-0", "ab"))}, "backup"},
 		{"it is a backup", "ab", With{logDir(Has("t-0", "ab"))}, "backup"},
+		{"it has a log dir without partitions", "ab", With{On("0/old/a", Mkdir("."), Meta("version=0 broker.id=0"), HighWatermark(None))}, "backup"},
 		{"it is a longer log dir", "ab", With{logDir(Has("t-0", "abc"))}, "may be newer"},
 		{"it has no high watermarks", "ab", With{logDir(Has("t-0", "a"), unused)}, "may be newer"},
 		{"no broker has run on the outer one", "", With{unused, logDir(Has("t-0", ""))}, "may be newer"},
@@ -213,6 +228,7 @@ func TestTheModeOfALogDir(t *testing.T) {
 		{"a KRaft broker on a ZooKeeper disk", "a", With{Config(onlyBroker, "0")}, "warning " + mismatch},
 		{"the disk has a directory id", "a", With{withID, Config(onlyBroker, "0")}, ""},
 		{"the disk has no partitions", "a", With{gone, Config(onlyBroker, "0")}, ""},
+		{"rebuild-metadata has restored its topics", "a", With{restored, Config(onlyVoter, "0")}, ""},
 		{"it has a metadata log", "a", With{Topic("t", 0), Voters(9), Config(onlyBroker, "0")}, ""},
 		{"the controllers have its topics", "a", With{Config(onlyBroker, "0"), peer(1, Topic("t", 0), Voters(9))}, ""},
 	}.check(t, mismatches)
@@ -220,18 +236,18 @@ func TestTheModeOfALogDir(t *testing.T) {
 
 func TestAMissingMetadataLog(t *testing.T) {
 	const missing, misplaced = "metadata-log-missing", "error metadata-log-misplaced"
-	noLog := With{Write(MetadataDir+"/leader-epoch-checkpoint", "0\n1\n1 0\n"), Remove(MetadataLog)}
-	restored := Write("bootstrap.checkpoint", cluster.AppendCheckpoint(nil, 0, 1, []cluster.Record{cluster.TopicRecord("t", TopicID("t"))}))
 	bootstrap := Write("bootstrap.checkpoint", cluster.AppendCheckpoint(nil, 0, 1, []cluster.Record{cluster.FeatureRecord("metadata.version", 21)}))
 	others := peer(1, Topic("t", 0), Voters(0, 1, 2))
 	rows{
 		{"the only controller lacks it", "a", With{Formatted, bootstrap, Config(onlyVoter, "0")}, "error " + missing},
 		{"one of three controllers lacks it", "a", With{Formatted, Config(oneOfThree, "0")}, "warning " + missing},
 		{"a broker fetches it", "a", With{Formatted, Config(onlyBroker, "0")}, ""},
+		{"the configuration has no roles", "a", With{Formatted, Config("node.id=0", "0")}, "warning " + missing},
 		{"it may be on another disk", "a", With{Formatted}, "warning " + missing},
 		{"both disks lack it", "a", With{Formatted, Disk("b", Formatted)}, "warning " + missing},
 		{"another disk has it", "a", With{Formatted, Disk("b", Formatted, Topic("t", 0), Voters(0), Stopped)}, ""},
 		{"a registered disk wasn't given", "a", With{Formatted, peer(1, Register(0, "0", "b"), Voters(0, 1, 2))}, ""},
+		{"no other voter would have the log", "a", With{Formatted, peer(1, Register(0, "0", "b"), Voters(0))}, "warning " + missing},
 		{"all registered disks were given", "a", With{Formatted, peer(1, Register(0, "0"), Voters(0, 1, 2))}, "warning " + missing},
 		{"rebuild-metadata has restored the topics", "a", With{Formatted, restored, Config(onlyVoter, "0")}, ""},
 		{"a new node", "a", With{Formatted, gone, unused}, ""},
@@ -239,9 +255,9 @@ func TestAMissingMetadataLog(t *testing.T) {
 		{"a node has run on the emptied disk", "a", With{Formatted, gone}, "warning " + missing},
 		{"the configuration shows that nothing is lost", "a", With{Formatted, gone, Config(onlyVoter, "0")}, ""},
 
-		{"the only controller has lost its segments", "a", With{single, noLog}, "error " + missing},
-		{"one of three has", "a", With{KRaft(0), Voters(0, 1, 2), noLog}, "warning " + missing},
-		{"a broker has", "a", With{KRaft(0), Voters(9), noLog}, ""},
+		{"the only controller has lost its segments", "a", With{single, withoutMetadataSegments}, "error " + missing},
+		{"one of three has", "a", With{KRaft(0), Voters(0, 1, 2), withoutMetadataSegments}, "warning " + missing},
+		{"a broker has", "a", With{KRaft(0), Voters(9), withoutMetadataSegments}, ""},
 		{"one of three was formatted again", "a", With{blankMetadata, Config(oneOfThree, "0")}, "warning " + missing},
 		{"it has no partitions", "a", With{blankMetadata, gone, Config(oneOfThree, "0")}, ""},
 		{"another node shows that there are topics", "a", With{blankMetadata, Config(oneOfThree, "0"), others}, "warning " + missing},
@@ -252,9 +268,9 @@ func TestAMissingMetadataLog(t *testing.T) {
 		{"both disks of that node are locked", "a", With{Formatted, Disk("b", Formatted, Running), Config(onlyBroker, "0", "b"), Running}, "error " + missing},
 		{"the running node may have another disk", "a", With{Formatted, Running}, ""},
 		{"its configuration was edited since", "a", With{Formatted, Disk("b", Formatted, Metadata(), Running), Config(onlyBroker, "0", "b"), Running}, ""},
-		{"the running node has lost its segments", "a", With{single, noLog, Running}, "error " + missing},
+		{"the running node has lost its segments", "a", With{single, withoutMetadataSegments, Running}, "error " + missing},
 		{"it is in its first start", "a", With{Formatted, gone, Mkdir(MetadataDir), Running}, ""},
-		{"its migration may have been reverted", "a", With{single, noLog, Meta("version=0 broker.id=0"), Running}, ""},
+		{"its migration may have been reverted", "a", With{single, withoutMetadataSegments, Meta("version=0 broker.id=0"), Running}, ""},
 		{"a running broker with ZooKeeper", "a", With{Config(withZooKeeper, "0"), Running}, ""},
 
 		{"it isn't in the first of log.dirs", "a", With{single, Disk("b", Formatted), Config(onlyVoter, "b", "0")}, misplaced},
@@ -286,6 +302,7 @@ func TestTheQuorumOfAController(t *testing.T) {
 		{"the only voter has another directory id", "a", With{single, DynamicVoters("old")}, "error " + mismatch},
 		{"one of two voters has", "a", With{single, DynamicVoters("old", "1")}, "warning " + mismatch},
 		{"the quorum has no id for it", "a", With{single, DynamicVoters("")}, ""},
+		{"the log dir has no id to compare", "a", With{single, DynamicVoters("0"), Meta("version=1 node.id=0 cluster.id=c")}, ""},
 		{"its other disk has no metadata log", "a", With{single, DynamicVoters("0"), secondKRaftDisk(Stopped)}, ""},
 
 		{"quorum-state is gone, and other voters weren't given", "a", With{KRaft(0), Config(oneOfThree, "0")}, "warning quorum-state-malformed"},
@@ -308,6 +325,9 @@ func TestTheReleaseOfANode(t *testing.T) {
 		{"a controller replays a higher level", "a", With{single, lowered, Release(3, 9)}, "error " + mismatch},
 		{"a broker doesn't", "a", With{KRaft(0), Voters(9), lowered, Release(3, 9)}, ""},
 		{"the node may be a controller", "a", With{KRaft(0), lowered, Release(3, 9)}, "warning " + mismatch},
+		{"without meta.properties, it may be a copy", "a", With{single, lowered, noMeta, Config(onlyVoter, "0"), Release(3, 9)}, "error log-dir-unformatted, warning " + mismatch},
+		{"Kafka 4.0 refuses a broker's name that is no number", "a", With{single, brokerConfig("b", "log.retention.ms", "1"), Release(4, 0)}, "error " + mismatch},
+		{"Kafka 3.9 accepts that name", "a", With{single, brokerConfig("b", "log.retention.ms", "1"), Release(3, 9)}, ""},
 		{"Kafka 4.1 refuses small segments", "a", With{single, TopicConfig("segment.bytes", "1048575"), Release(4, 1)}, "error " + mismatch},
 		{"it accepts 1 MiB", "a", With{single, TopicConfig("segment.bytes", "1048576"), TopicConfig("segment.ms", "5"), Release(4, 1)}, ""},
 		{"Kafka 4.0 accepts small segments", "a", With{single, TopicConfig("segment.bytes", "100"), Release(4, 0)}, ""},
@@ -341,24 +361,47 @@ func TestCachedRemoteIndexes(t *testing.T) {
 		{"a damaged index", "a", With{Write(name+".index", "x")}, "[harms consumers]"},
 		{"startup checks a complete set", "a", With{Write(name+".index", "x"), Write(name+".timeindex", ""), Write(name+".txnindex", "")}, "[fails startup]"},
 		{"an intact set", "a", With{Write(name+".index", ""), Write(name+".timeindex", ""), Write(name+".txnindex", "")}, "[]"},
+		{"an index can't be read", "a", With{Write(name+".index", ""), Unreadable(name + ".index")}, "[unread]"},
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
 		var effects []string
 		for _, f := range d.Fit().Faults {
-			effects = append(effects, Those(If(f.Detail.Harms == nil, "harms consumers"), If(f.Detail.Harms != nil, "fails startup")))
+			switch {
+			case f.Code == finding.IOError:
+				effects = append(effects, "unread")
+			case f.Detail.Harms == nil:
+				effects = append(effects, "harms consumers")
+			default:
+				effects = append(effects, "fails startup")
+			}
 		}
 		return fmt.Sprint(effects)
 	})
 }
 
-// The journal has the offsets 0 and 1.
+// journal turns the log dir into Graylog's journal, with the offsets 0 and 1.
+var journal = With{Copied, Legacy(0, 2), noSnapshots, Rename("t-0", journalDir)}
+
+const journalDir = logdir.GraylogTopic + "-0"
+
+func readOffset(content string) Change { return Write(logdir.GraylogReadOffset, content) }
+
+// Recovery may truncate the journal, so that its end is only an upper bound.
+func TestTheNextOffsetOfGraylogsJournal(t *testing.T) {
+	rows{
+		{"it has messages", "ab", With{journal, readOffset("5")}, "gets offset 2, or lower"},
+		{"it is empty", "ab", With{journal, readOffset("5"), Empty(journalDir + "/0.log")}, "gets offset 0"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
+		return Phrases(fmt.Sprint(d.Fit().Faults), "gets offset 2", "gets offset 0", "or lower")
+	})
+}
+
 func TestGraylogsReadOffset(t *testing.T) {
-	journal := With{Copied, Legacy(0, 2), noSnapshots, Rename("t-0", logdir.GraylogTopic+"-0")}
-	readOffset := func(content string) Change { return Write(logdir.GraylogReadOffset, content) }
 	rows{
 		{"all messages are processed", "ab", With{journal, readOffset("1")}, ""},
 		{"it is at the next message", "ab", With{journal, readOffset("2")}, "error journal-read-offset"},
 		{"it is no number", "ab", With{journal, readOffset("x")}, "error journal-read-offset"},
 		{"Graylog is running", "ab", With{journal, readOffset("2"), Running}, ""},
+		{"the end of the journal can't be read", "ab", With{journal, readOffset("1"), Unreadable(journalDir + "/0.log")}, ""},
 	}.check(t, mismatches)
 }
 
@@ -377,6 +420,7 @@ func TestRoomForStartup(t *testing.T) {
 	rows{
 		{"there is room", "a", With{disk(logdir.Space{Free: 37 * block})}, ""},
 		{"the new checkpoints don't fit", "a", With{disk(logdir.Space{Free: 36 * block})}, "warning disk-full"},
+		{"other files aren't written again", "a", With{disk(logdir.Space{Free: 37 * block}), Zeros("notes.txt", block)}, ""},
 		{"new indexes don't fit", "a", With{disk(logdir.Space{Free: 37 * block}), Remove("0.index")}, "warning disk-full"},
 		{"one block is free", "a", With{disk(logdir.Space{Free: block})}, "warning disk-full"},
 		{"a segment without a log needs no index", "a|b", With{disk(logdir.Space{Free: 37 * block}), Remove("0.log", "0.index")}, ""},
@@ -391,7 +435,10 @@ func TestRoomForStartup(t *testing.T) {
 }
 
 func TestRecordsThatApacheKafkaCantRead(t *testing.T) {
-	unknownType := Append(MetadataLog, batchtest.NewBatch(4, 1, batchtest.Record{Value: []byte{1, 99, 0, 0}}).WithEpoch(1).Encode())
+	unknownRecord := func(offset int64) []byte {
+		return batchtest.NewBatch(offset, 1, batchtest.Record{Value: []byte{1, 99, 0, 0}}).WithEpoch(1).Encode()
+	}
+	unknownType := Append(MetadataLog, unknownRecord(4))
 	withLevel := func(name string, level int16) Change {
 		return With{Formatted, Metadata(cluster.FeatureRecord(name, level)), Topic("t", 0), Voters(0)}
 	}
@@ -399,14 +446,15 @@ func TestRecordsThatApacheKafkaCantRead(t *testing.T) {
 		{"an unknown type", "a", With{single, unknownType}, "warning record-undecodable"},
 		{"Confluent has its own types", "a", With{withLevel("confluent.metadata.version", 100), unknownType}, ""},
 		{"a newer release may have it", "a", With{withLevel("metadata.version", 999), unknownType}, ""},
+		{"the log has no metadata.version", "a", With{Formatted, Voters(0), Write(MetadataLog, unknownRecord(0))}, ""},
+		{"damage may hide a later metadata.version", "a", With{single, unknownType, tornMetadata}, ""},
 	}.check(t, mismatches)
 }
 
 func TestANodeWithoutMetadataSegmentsGoesBackToASnapshot(t *testing.T) {
-	noLog := With{Write(MetadataDir+"/leader-epoch-checkpoint", "0\n1\n1 0\n"), Remove(MetadataLog)}
 	rows{
-		{"it has one", "a", With{single, MetadataSnapshot(2, nil), noLog}, "true"},
-		{"it has none", "a", With{single, noLog}, "false"},
+		{"it has one", "a", With{single, MetadataSnapshot(2, nil), withoutMetadataSegments}, "true"},
+		{"it has none", "a", With{single, withoutMetadataSegments}, "false"},
 		{"it has its segments", "a", With{single, MetadataSnapshot(2, nil)}, "false"},
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.MetadataGoesBack()) })
 }
@@ -430,4 +478,72 @@ func TestRoomRepeatsTheCheckOfOneDisk(t *testing.T) {
 	if d := firstDir(c); d.Room(c.Path(".")) == nil || d.Room(c.Path("../other")) != nil {
 		t.Error("it reports the wrong disk")
 	}
+}
+
+// The broker doesn't run as root, so it can't use the reserved blocks.
+func TestTheFindingAboutAFullDisk(t *testing.T) {
+	const size, block = 1 << 30, 4096
+	disk := func(space logdir.Space) Change {
+		return Do(func(c *Cluster) {
+			c.Options.Space = func(string) (logdir.Space, error) { return space, nil }
+			c.Options.User = &evidence.User{UID: 54321}
+		})
+	}
+	rows{
+		{"one block is free", "a", With{disk(logdir.Space{Size: size, Block: block, Free: block})}, "may fail"},
+		{"only reserved blocks are", "a", With{disk(logdir.Space{Size: size, Block: block, Reserved: size / 20})}, "fails at its first write"},
+		{"it is mounted read-only", "a", With{disk(logdir.Space{Size: size, Block: block, ReadOnly: true})}, "fails at its first write, only holds a copy"},
+		{"the file system reports no size", "a", With{disk(logdir.Space{Block: block, Unmeasured: true})}, ""},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		f := d.Room(c.Path("."))
+		if f == nil {
+			return ""
+		}
+		return Phrases(f.Message+f.Broker, "may fail", "fails at its first write", "only holds a copy")
+	})
+}
+
+// If a volume is mounted one level too high, the inner directory is the real log dir.
+func TestWhenANestedLogDirIsTheRealOne(t *testing.T) {
+	rows{
+		{"the outer one has a topic", "a", With{inner("data")}, "false"},
+		{"it has none", "a", With{inner("data"), gone}, "true"},
+		{"it has only a metadata log", "a", With{inner("data"), gone, single}, "true"},
+		{"its only partition is that volume", "a", With{inner("data-0"), gone, unused}, "true"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.Fit().NoLogDir) })
+}
+
+func TestWhatShowsThatALogDirIsACopy(t *testing.T) {
+	backup := Disk("b", Copy("../0", "."))
+	withID := Meta("version=0 broker.id=0 directory.id=" + DiskID("0").String())
+	rows{
+		{"both have a directory id", "a", With{withID, backup}, "same directory.id"},
+		{"the backup is from before Kafka 3.7", "a", With{backup, withID}, "same partitions"},
+		{"the backup was given first", "a", With{backup, On("b", withID)}, "same partitions"},
+	}.check(t, func(c *Cluster, _ *evidence.Dir) string {
+		s := c.Open()
+		return Phrases(s.DirEvidence(s.Dirs()[1]).Fit().Unverified[0].Message, "same directory.id", "same partitions")
+	})
+}
+
+// The partitions are on the disk b, and the first log dir still has their lines.
+func TestTheMessageAboutSurplusCleanerLines(t *testing.T) {
+	moved := With{single, compacted, gone, CleanedTo(1)}
+	rows{
+		{"the other disk has no line yet", "a", With{moved, secondKRaftDisk(Has("t-0", "a"))}, "next compaction"},
+		{"it has one", "a", With{moved, secondKRaftDisk(Has("t-0", "a<"))}, "and so does"},
+		{"it has two", "a", With{moved, Line(CleanerOffsets, "t-1", 1), secondKRaftDisk(Has("t-0", "a<"), Has("t-1", "a<"))}, "and so does, such line"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
+		return Phrases(fmt.Sprint(d.Fit().Faults), "next compaction", "and so does", "such line")
+	})
+}
+
+// The feature that needs the newest release comes first, because it tells the operator what to install.
+func TestOneFindingNamesAllFeaturesThatAReleaseLacks(t *testing.T) {
+	rows{
+		{"one", "a", With{single, Release(3, 8)}, "can't use metadata.version"},
+		{"two", "a", With{single, Metadata(cluster.FeatureRecord("group.version", 1)), Release(3, 8)}, "can't use group.version, Nor can it use metadata.version"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
+		return Phrases(d.Fit().Faults[0].Message, "can't use metadata.version", "can't use group.version", "Nor can it use metadata.version")
+	})
 }

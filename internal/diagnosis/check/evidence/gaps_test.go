@@ -2,12 +2,14 @@ package evidence_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -36,6 +38,7 @@ func TestAGapInATopicThatIsNotCompacted(t *testing.T) {
 		{"the operator rules compaction out", "a.c.|ef", With{Policy(evidence.PolicyDelete)}, "doubtful 3-3"},
 		{"that doesn't concern the end", "ab", With{Policy(evidence.PolicyDelete), RecoveryPoint(3)}, "uncertain 2-2"},
 		{"that overrides the cleaner's checkpoint", "ab..|<ef", With{Policy(evidence.PolicyDelete)}, "lost 2-3"},
+		{"that doesn't raise other notes", "ab", With{Policy(evidence.PolicyDelete), Suffix(Stray, "t-0")}, "info stray-records"},
 
 		{"a repair has given it up", "ab..|_f", With{KRaft(0), placeholderAt(4)}, ""},
 		{"this replica had a batch in what was given up", "ab|**|_f", With{KRaft(0), placeholderAt(4), Remove("2.*")}, "lost 2-3"},
@@ -84,6 +87,8 @@ func TestAGapInACompactedTopic(t *testing.T) {
 		{"a producer wrote its first offset", "ab<|*d|ef", With{Remove("2.*")}, "lost 2-3"},
 		{"a producer wrote its last offset", "ab<|c*|ef", With{Remove("2.*")}, "lost 2-3"},
 		{"the producer wrote before it", "a*<|cd|ef", With{Remove("2.*")}, "uncertain 2-3"},
+		{"the snapshot is from a later moment", "ab<..|e*", With{Copy("6.snapshot", "4.snapshot")}, "uncertain 2-3"},
+		{"there is no snapshot", "ab<..|ef", With{noSnapshots}, "uncertain 2-3"},
 		{"the snapshot is damaged", "ab<|c*|ef", With{Remove("2.*"), Append("4.snapshot", "x")}, "uncertain 2-3"},
 		{"an index proves what the gap only suggests", "ab<|cd|ef", With{Remove("2.log")}, "lost 2-3"},
 	}.check(t, findings)
@@ -129,6 +134,7 @@ func TestAMarkerInAGap(t *testing.T) {
 		{"its marker is before the gap", "A+|cd|<e", With{Remove("2.*")}, ""},
 		{"the cleaner has removed its records", "a(B)|+d|<e", With{Remove("2.*")}, ""},
 		{"the producer has no transactions", "a*|cd|<e", With{Remove("2.*")}, ""},
+		{"only another producer has one, which goes on", "*B'|cd|<+'", With{Remove("2.*")}, ""},
 		{"its records were deleted", "aB|+d|<e", With{Remove("2.*"), LogStart(2)}, ""},
 		{"its last record wasn't deleted", "aB|+d|<e", With{Remove("2.*"), LogStart(1)}, "lost 2-3"},
 		{"damage may hide the marker", "A+c|d|<e", With{Remove("3.*"), Zero(1)}, ""},
@@ -137,13 +143,17 @@ func TestAMarkerInAGap(t *testing.T) {
 		{"the cleaner may be at work", "aB|+d|<e", With{Remove("2.*"), Running}, ""},
 		{"a swap is pending", "aB|+d|<e|f", With{Remove("2.*"), Copy("4.log", "4.log.swap")}, ""},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
-		var proofs evidence.MarkerProofs
-		c.Must(firstPartition(c, d).View(c.Context(), func(v *logdir.View) error {
-			proofs = evidence.MissingMarkers(c.Context(), v)
-			return nil
-		}))
+		proofs := markerProofs(c, d)
 		return describe(stateOf(c, d, evidence.Known{MissingMarkers: func() evidence.MarkerProofs { return proofs }}).Findings)
 	})
+}
+
+func markerProofs(c *Cluster, d *evidence.Dir) (proofs evidence.MarkerProofs) {
+	c.Must(firstPartition(c, d).View(c.Context(), func(v *logdir.View) error {
+		proofs = evidence.MissingMarkers(c.Context(), v)
+		return nil
+	}))
+	return proofs
 }
 
 func TestAnEmptyLogEndsInTheTransactionsOfItsSnapshot(t *testing.T) {
@@ -211,6 +221,7 @@ func TestLogsInGaps(t *testing.T) {
 		{"nothing shows compaction", "ab|cd|ef", With{renamed, Remove(CleanerOffsets)}, "2-3"},
 		{"two segments were renamed", "ab|c|d|ef", With{renamed, Suffix(".1", "3.log"), Remove("3.*index")}, "2-2, 3-3"},
 		{"an empty log has its name", "ab|cd|ef", With{renamed, Write("2.log", "")}, "2-3"},
+		{"the cleaner has marked it as deleted", "ab<|cd|ef", With{Suffix(".deleted", "2.*")}, "2-3 or an old copy"},
 		{"a log with other bytes has its name", "ab|cd|ef", With{renamed, Write("2.log", make([]byte, 100))}, ""},
 		{"it is a copy of a live log", "ab|cd|ef", With{Copy("2.log", "2.log.1")}, ""},
 		{"its offsets are in a live log", "abcd|ef", With{Write("2.log.1", batchtest.OneRecord(2))}, ""},
@@ -242,4 +253,40 @@ func TestOpenTransactionsNeedNoConstructor(t *testing.T) {
 	if len(open) != 1 {
 		t.Error(open)
 	}
+}
+
+// The result has the evidence of each gap that had a marker.
+func TestTheProofOfAMissingMarker(t *testing.T) {
+	rows{
+		{"it names the first batch of the transaction", "aBC|+|e", With{Remove("3.*")}, "begins at offset 1"},
+		{"without a gap, the snapshot must be wrong", "aBC|+", With{Copy("4.snapshot", "3.snapshot")}, ""},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return Phrases(fmt.Sprint(markerProofs(c, d)), "begins at offset 1")
+	})
+}
+
+// The warning belongs to the first batch after the gap. An empty log has no position.
+func TestWhereAGapInDoubtIsReported(t *testing.T) {
+	rows{
+		{"a batch follows", "ab..|e", nil, "0/t-0/4.log at 0"},
+		{"the log is empty", "ab..|", nil, "0/t-0/4.log at -1"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		found := stateOf(c, d, evidence.Known{Doubts: true}).Findings
+		f := found[slices.IndexFunc(found, func(f finding.Finding) bool { return f.Code == finding.OffsetGap })]
+		return fmt.Sprint(c.Short(f.File), " at ", f.Position)
+	})
+}
+
+// The active segment begins at offset 4.
+func TestWhatTheCleanerMayHaveDone(t *testing.T) {
+	rows{
+		{"its checkpoint has no line", "abcd|e", nil, ""},
+		{"its checkpoint is gone", "abcd|e", With{Remove(CleanerOffsets)}, "possible"},
+		{"the operator rules compaction out", "abcd|e", With{Remove(CleanerOffsets), Policy(evidence.PolicyDelete)}, ""},
+		{"it has reached the active segment", "abcd|<e", nil, "possible"},
+		{"no cleaner enters that segment", "abcd|e<", nil, "possible, foreign"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		compaction := c.Open().Compaction(firstPartition(c, d))
+		return Those(If(compaction.Possible(), "possible"), If(compaction.Foreign(), "foreign"))
+	})
 }

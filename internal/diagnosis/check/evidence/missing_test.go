@@ -41,6 +41,7 @@ func TestCheckpointsPastTheEnd(t *testing.T) {
 	rows{
 		{"the recovery point after a shutdown", "ab", With{Stopped, RecoveryPoint(4)}, "lost 2-3"},
 		{"the recovery point after a crash", "ab", With{RecoveryPoint(4)}, "uncertain 2-3"},
+		{"those offsets were deleted anyway", "ab", With{RecoveryPoint(4), Epochs(4), LogStart(4)}, ""},
 		{"the recovery point, without a high watermark", "ab", With{RecoveryPoint(4), HighWatermark(None)}, "lost 2-3"},
 		{"the recovery point, and a torn batch", "ab", With{RecoveryPoint(4), Append("0.log", batchtest.OneRecord(2)[:65])}, "lost 2-3"},
 		{"the recovery point, and preallocated zeros", "ab", With{RecoveryPoint(4), Zeros("0.log", 4096)}, "uncertain 2-3"},
@@ -67,9 +68,11 @@ func TestCheckpointsPastTheEnd(t *testing.T) {
 		{"it leads in an epoch that its files lack", "ab", With{KRaft(0, 1), unclean, leadsInEpoch(1, 0, 1), HighWatermark(4)}, "uncertain 2-3"},
 		{"the only replica never follows", "ab", With{KRaft(0), unclean, leadsInEpoch(1, 0), HighWatermark(4)}, "lost 2-3"},
 		{"unclean elections with ZooKeeper", "ab", With{Config(withZooKeeper+" unclean.leader.election.enable=true", "0"), HighWatermark(4)}, "uncertain 2-3"},
+		{"the metadata lacks the partition", "ab", With{KRaft(0), unclean, gone, Has("t-1", "ab"), Line(HighWatermarks, "t-1", 4)}, "uncertain 2-3, " + stray},
 
 		{"a running broker may have appended", "ab", With{HighWatermark(4), Running}, ""},
 		{"a running broker has no newest log", "ab|", With{HighWatermark(4), Remove("2.log"), Running}, "lost 2-3"},
+		{"a running broker is deleting its newest log", "ab|", With{HighWatermark(4), Suffix(".deleted", "2.log"), Running}, ""},
 		{"a running broker has no segment", "", With{HighWatermark(4), Remove("0.*"), Running}, "lost 0-3"},
 		{"a running broker is deleting its only segment", "", With{HighWatermark(4), Suffix(".deleted", "0.*"), Running}, ""},
 	}.check(t, findings)
@@ -83,6 +86,7 @@ func TestAHighWatermarkThatWasReadBeforeTheLog(t *testing.T) {
 	rows{
 		{"it is past the end", "ab", With{HighWatermark(3), Running}, "lost 2-2"},
 		{"it is at the end", "ab", With{RecoveryPoint(3), Running}, ""},
+		{"the recovery point still counts after a shutdown", "ab", With{RecoveryPoint(3), Stopped}, "lost 2-2"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		return describe(stateOf(c, d, evidence.Known{WatermarkReadFirst: true}).Findings)
 	})
@@ -133,6 +137,8 @@ func TestAnIndexPastTheEnd(t *testing.T) {
 		{"a clean shutdown confirms it", "ab", With{index, noSnapshots, Stopped}, ""},
 		{"the shutdown has recorded another end", "ab", With{index, noSnapshots, Stopped, Checkpointed(1)}, "lost 2-5"},
 		{"the earlier entries are of this log", "ab", With{lastEntry, Stopped}, "lost 2-5"},
+		{"its first entry points exactly at the end", "ab", With{Write("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 2, Position: 2 * 573})), Stopped}, ""},
+		{"the recovery point is older than a later segment", "ab....|g", With{index, noSnapshots, Stopped, Checkpointed(2)}, "lost 2-5"},
 		{"a snapshot and the time index confirm it", "ab", With{index}, ""},
 		{"a snapshot confirms it, but not the time index", "ab", With{index, Empty("0.timeindex")}, "lost 2-5"},
 		{"only the time index is untrimmed after a crash", "ab", With{index, noSnapshots, Zeros("0.timeindex", 120)}, ""},
@@ -144,6 +150,7 @@ func TestAnIndexPastTheEnd(t *testing.T) {
 		{"a clean shutdown with an empty log", "", With{index, Stopped}, ""},
 		{"the time index is untrimmed after a shutdown", "ab", With{index, noSnapshots, Zeros("0.timeindex", 120), Stopped, Checkpointed(1)}, "lost 2-5"},
 		{"there is no time index", "ab", With{index, Remove("0.timeindex")}, "lost 2-5"},
+		{"the time index has only zeros", "ab", With{index, Write("0.timeindex", make([]byte, 120)), Stopped, Checkpointed(1)}, "lost 2-5"},
 
 		{"a time entry", "ab", With{timeEntry}, "lost 2-5"},
 		{"a time entry, and a clean shutdown", "ab", With{timeEntry, Stopped}, ""},
@@ -172,6 +179,7 @@ func TestALossIsNotReportedBesideItsDamage(t *testing.T) {
 		{"a damaged end of a closed log", "abc|d", With{KRaft(0), Corrupt(2)}, ""},
 		{"a torn end of a closed log", "abc|d", With{KRaft(0), Tear(2)}, ""},
 		{"a torn end of the newest log may be no error", "abc", With{KRaft(0), Tear(2)}, "lost 2-2"},
+		{"garbage at the end of the newest log is one", "abc", With{KRaft(0), Edit(2, func(b []byte) { copy(b, batchtest.Noise(1, len(b))) })}, ""},
 		{"a damaged batch, and more is missing", "abc", With{KRaft(0), Corrupt(2), HighWatermark(5)}, "lost 3-4"},
 		{"a damaged batch in an earlier segment", "ab|c|de|f", With{KRaft(0), Corrupt(1), Remove("3.*")}, "lost 3-4"},
 		{"a damaged batch in a later segment", "a|b|cde|f", With{KRaft(0), Remove("1.*"), Corrupt(4)}, "lost 1-1"},
@@ -185,6 +193,9 @@ func TestTheMessageAboutALoss(t *testing.T) {
 		{"an emptied log", "a|bc|d", With{KRaft(0), Empty("1.log")}, "2 offsets are lost, because the segment's .log is empty"},
 		{"a copy without a log", "a|bc|d", With{Copied, Remove("1.log")}, "2 offsets are lost, because the segment's .log is missing (is *.log in a .gitignore?)"},
 		{"a renamed log", "a|bc|d", With{KRaft(0), Suffix(".bak", "1.log")}, "2 offsets are missing; the records may be in 1.log.bak, which a broker ignores because of its name"},
+		{"a copy with an emptied log", "a|bc|d", With{Copied, Empty("1.log")}, "2 offsets are lost, because the segment's .log is empty"},
+		{"an empty directory in an archive", "ab", With{keepsAll, Remove("t-0/*"), Packed()}, "2 offsets are lost, and perhaps later ones, unless the archive ended early, which would explain the empty directory"},
+		{"an archive without a log", "a|bc|d", With{keepsAll, Remove("1.log"), Packed()}, "2 offsets are lost, because the segment's .log is missing"},
 		{"the index only proves a part", "a|bc.|<d", With{Remove("1.log")}, "at least 2 offsets are lost, because the segment's .log is missing"},
 		{"the end after a crash", "ab", With{HighWatermark(4)}, "2 offsets are lost, and perhaps later ones (evidence in " + HighWatermarks + ": the high watermark was 4)"},
 		{"the end after a shutdown", "ab", With{Stopped, RecoveryPoint(4)}, "2 offsets are lost (evidence in " + RecoveryPoints + ": the log was flushed up to offset 4)"},
@@ -262,4 +273,24 @@ func TestAKnownMapReplacesTheFile(t *testing.T) {
 	if got := describe(stateOf(c, firstDir(c), known).Findings); got != "lost 1-1" {
 		t.Errorf("got %q", got)
 	}
+}
+
+// The first batch is damaged, which only shows if the whole log is read.
+func TestTheIndexLeadsToTheEndOfALog(t *testing.T) {
+	wrongEntry := Append("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 4, Position: 1800}))
+	rows{
+		{"it has one entry", "ab", nil, "the end"},
+		{"it has none", "ab", With{noIndexes}, "the whole log"},
+		{"it is preallocated", "abc", With{Zeros("0.index", 800)}, "the end"},
+		{"its last entries are past the log", "abcde", With{Cut(2)}, "the end"},
+		{"its last entry points into a batch", "abcd", With{wrongEntry}, "the end"},
+		{"its last entry points at damage", "abc", With{Corrupt(2)}, "the whole log"},
+		{"damage follows that batch", "abc", With{Append("0.log", batchtest.OneRecord(3)[:65])}, "the end"},
+	}.check(t, func(c *Cluster, _ *evidence.Dir) string {
+		c.Apply(Corrupt(0))
+		if damage := stateOf(c, firstDir(c), evidence.Known{}).Damage; damage != nil && damage[0].Position == 0 {
+			return "the whole log"
+		}
+		return "the end"
+	})
 }

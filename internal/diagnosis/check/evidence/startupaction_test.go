@@ -34,6 +34,7 @@ func TestWhichDirectoriesBecomeStrays(t *testing.T) {
 		{"the metadata has never had the topic", "a", withoutT, stray},
 		{"it was never assigned to this broker", "a", With{KRaft(1)}, stray},
 		{"the topic has no such partition", "a", With{KRaft(0), Rename("t-0", "t-1")}, stray},
+		{"an earlier startup has set that one aside", "a", With{KRaft(0), Rename("t-0", "t-1"+Stray)}, "info stray-records"},
 		{"the topic was deleted", "a", With{KRaft(0), Metadata(cluster.RemoveTopicRecord(TopicID("t")))}, retired},
 		{"it was reassigned", "a", With{KRaft(0), Reassign(1)}, retired},
 		{"the broker is running", "a", With{withoutT, Running}, ""},
@@ -62,11 +63,16 @@ func TestWhichDirectoriesBecomeStrays(t *testing.T) {
 		{"one of three controllers was", "a", With{blankMetadata, Config(oneOfThree, "0")}, ""},
 		{"a node without known peers was", "a", With{blankMetadata}, stray},
 		{"a new disk may have peers", "a", With{blankMetadata, Remove(RecoveryPoints, HighWatermarks)}, ""},
+		{"only the metadata log is on a new disk", "a", With{Formatted, Disk("b", blankMetadata)}, ""},
+		{"only the partition is on a new disk", "a", With{Formatted, unused, Disk("b", blankMetadata, Stopped)}, ""},
+		{"the node has run on both disks", "a", With{Formatted, Disk("b", blankMetadata, Stopped)}, stray},
 		{"all three controllers were", "a", With{blankMetadata, Config(oneOfThree, "0"), Broker(1, "a", blankMetadata)}, stray},
 		{"a broker's copy lacks its registration", "a", With{Formatted, Topic("u", 0), Voters(9)}, ""},
 		{"a broker's copy has its registration", "a", With{withoutT, Voters(9)}, stray},
 		{"another node confirms that copy", "a", With{Formatted, Topic("u", 0), Voters(9), peer(1, Topic("u", 0))}, stray},
 		{"a node of another cluster doesn't", "a", With{Formatted, Topic("u", 0), Voters(9), peer(1, Topic("u", 0), Meta("version=1 node.id=1 cluster.id=x"))}, ""},
+		{"an older copy doesn't", "a", With{Formatted, Topic("u", 0), Voters(9), peer(1, Metadata())}, ""},
+		{"a damaged copy doesn't", "a", With{Formatted, Topic("u", 0), Voters(9), peer(1, Topic("u", 0), Topic("v", 0), tornMetadata)}, ""},
 
 		{"it has the id of another topic", "a", With{KRaft(0), Rename("t-0", "u-0")}, "error topic-id-mismatch"},
 		{"a running broker has accepted that", "a", With{KRaft(0), Rename("t-0", "u-0"), Running}, ""},
@@ -87,6 +93,8 @@ func TestRetiredOrLost(t *testing.T) {
 		{"it was moved", "a", With{own(on{"t": 0, "u": 0}), newer(50, on{"t": 1, "u": 0})}, retired},
 		{"the broker itself saw the deletion", "a", With{KRaft(0), Metadata(cluster.RemoveTopicRecord(TopicID("t"))), newer(50, on{"v": 1})}, retired},
 		{"the other node has a record of every change", "a", With{own(on{"t": 0, "u": 0}), peer(1, withLongLog)}, stray},
+		{"one of those records deletes it", "a", With{own(on{"t": 0, "u": 0}), peer(1, withLongLog, Topic("t", 0), Metadata(cluster.RemoveTopicRecord(TopicID("t"))))}, retired},
+		{"its snapshot ends where the broker's copy does", "a", With{noOwn, MetadataSnapshot(9, on{"t": 0, "u": 0}), peer(1, withLongLog, MetadataSnapshot(9, on{"u": 0}))}, stray},
 		{"the cluster has begun anew", "a", With{own(on{"t": 0, "u": 0}), newer(50, on{"v": 0})}, stray},
 		{"the broker never had the topic", "a", With{own(on{"u": 0}), newer(50, on{"u": 0})}, stray},
 		{"the broker never had the replica", "a", With{own(on{"t": 1, "u": 0}), newer(50, on{"t": 1, "u": 0})}, stray},
@@ -115,6 +123,7 @@ func TestDirectoriesThatWereSetAside(t *testing.T) {
 		{"an installation has stopped", "a", With{installing}, "error partition-deleting"},
 		{"it has left the broker its partition", "a", With{installing, Disk("b", Meta("version=0 broker.id=0"), Has("t-0", "a"))}, "warning partition-deleting"},
 		{"it had copied no log", "a", With{Remove("0.log"), installing}, ""},
+		{"it is outside a log dir", "a", With{installing, Copied}, "warning partition-deleting"},
 		{"the broker has been started since", "a", With{installing, Running}, "warning partition-deleting"},
 
 		{"a stray without metadata", "a", With{setAside}, "info stray-records"},
@@ -223,6 +232,7 @@ func TestTruncatedSegments(t *testing.T) {
 	rows{
 		{"the only replica", "ab|cd", With{KRaft(0), cutOff}, "warning segments-truncated"},
 		{"another replica is in sync", "ab|cd", With{KRaft(0, 1), cutOff}, ""},
+		{"that replica may be this one", "ab|cd", With{KRaft(0), noMeta, cutOff}, "info segments-truncated"},
 		{"the other replica is out of sync", "ab|cd", With{KRaft(0, 1), outOfSync, cutOff}, "info segments-truncated"},
 		{"a broker with ZooKeeper", "ab|cd", With{cutOff, Config(withZooKeeper, "0")}, "info segments-truncated"},
 		{"a single broker with ZooKeeper", "ab|cd", With{cutOff, Config(withZooKeeper+" offsets.topic.replication.factor=1", "0")}, "warning segments-truncated"},
@@ -244,6 +254,7 @@ func TestSegmentsThatExpiredEarly(t *testing.T) {
 		{"retention has believed it", "ab|c", misdated, "info expired-early"},
 		{"the time index is right", "ab|c", With{Suffix(".deleted", "0.*"), Epochs(2)}, ""},
 		{"the time index is gone", "ab|c", With{misdated, Remove("0.timeindex.deleted")}, ""},
+		{"the log was empty", "ab|c", With{misdated, Empty("0.log.deleted")}, ""},
 		{"the log is gone", "ab|c", With{misdated, Remove("0.log.deleted")}, ""},
 		{"the cleaner has replaced the segment", "ab|c", With{misdated, Copy("0.log.deleted", "0.log"), Epochs(0)}, ""},
 		{"no retention applies", "ab|c", With{misdated, KRaft(0), compacted}, ""},
@@ -269,14 +280,16 @@ func TestForgottenProducers(t *testing.T) {
 	}.check(t, findings)
 }
 
+// recordWithoutTime replaces a log by one record whose producer has sent no timestamp.
+func recordWithoutTime(offset int64) Change {
+	return Write(fmt.Sprint(offset, ".log"), batchtest.NewBatch(offset, -1, batchtest.KV("k", "v")).Encode())
+}
+
 // An earlier repair has written placeholders without records, and without timestamps.
 func TestPlaceholdersThatHarmABroker(t *testing.T) {
 	const hangs, undated = "error coordinator-hangs", "error segment-undated"
 	dated := With{Write("1.log", placeholder(1)), Empty("1.*index")}
 	noTime := With{Write("1.log", evidence.Placeholder("t-0", 1, 0, -1)), Empty("1.*index")}
-	recordWithoutTime := func(offset int64) Change {
-		return Write(fmt.Sprint(offset, ".log"), batchtest.NewBatch(offset, -1, batchtest.KV("k", "v")).Encode())
-	}
 	transactions, uploads := Rename("t-0", "__transaction_state-0"), Rename("t-0", "__remote_log_metadata-0")
 	rows{
 		{"an ordinary topic", "a|b|c", dated, ""},
@@ -291,11 +304,13 @@ func TestPlaceholdersThatHarmABroker(t *testing.T) {
 
 		{"a closed segment has no timestamp", "a|b|c", noTime, undated},
 		{"the active segment has none", "a|b", noTime, ""},
+		{"the batch is a producer's", "a|b|c", With{recordWithoutTime(1), noIndexes}, ""},
 		{"the earlier records have none either", "a|b|c", With{noTime, recordWithoutTime(0), noIndexes}, ""},
 		{"the later records have none either", "~b|c", With{noTime, recordWithoutTime(2), noIndexes}, ""},
 		{"the later records have one", "~b|c", noTime, undated},
 		{"the cleaner may have left that batch", "a|b|<c", noTime, ""},
 		{"the cleaner hasn't reached it", "a|<b|c", noTime, undated},
+		{"the operator rules compaction out", "a|b|<c", With{noTime, Policy(evidence.PolicyDelete)}, undated},
 		{"nobody reads the directory", "a|b|c", With{noTime, Suffix(Stray, "t-0")}, "info stray-records"},
 	}.check(t, findings)
 }
@@ -334,5 +349,61 @@ func TestWhatStartupDoesWithAStray(t *testing.T) {
 		{"before 3.7", "a", With{KRaft(1), Release(3, 6)}, "deletes"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		return Phrases(stateOf(c, d, evidence.Known{}).Findings[0].Broker, "renames", "deletes")
+	})
+}
+
+func TestWhatAStrayHolds(t *testing.T) {
+	rows{
+		{"records", "ab", With{withoutT, Voters(0)}, "the offsets 0 to 1"},
+		{"none", "", With{withoutT, Voters(0)}, "no records"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return Phrases(stateOf(c, d, evidence.Known{}).Findings[0].Message, "the offsets 0 to 1", "no records")
+	})
+}
+
+// The time indexes of the deleted segments date them to 1970.
+func TestOneFindingCoversAllSegmentsThatExpiredEarly(t *testing.T) {
+	misdated := func(base int64) Change {
+		index := batchtest.AppendTimeIndex(nil, base, batchtest.TimeEntry{Timestamp: 1, Offset: base + 1})
+		return Write(fmt.Sprint(base, ".timeindex"), index)
+	}
+	deleted := With{Suffix(".deleted", "0.*", "2.*"), Epochs(4)}
+	rows{
+		{"the first", "ab|cd|e", With{misdated(0), deleted}, " 0-1"},
+		{"the second", "ab|cd|e", With{misdated(2), deleted}, " 2-3"},
+		{"both", "ab|cd|e", With{misdated(0), misdated(2), deleted}, " 0-3"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return offsetsOf(stateOf(c, d, evidence.Known{}).Findings[0])
+	})
+}
+
+func TestTheLogsThatARepairCanBringBack(t *testing.T) {
+	cutOff := Suffix(".deleted", "2.*")
+	rows{
+		{"it has records", "ab|cd", With{cutOff}, "1"},
+		{"it is empty", "ab|", With{cutOff}, "0"},
+		{"it is in a future replica", "ab|cd", With{cutOff, Suffix(Future, "t-0")}, "0"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		return fmt.Sprint(len(evidence.TruncatedLogs(firstPartition(c, d), nil)))
+	})
+}
+
+// The broker replays the log after a crash, whatever the clean-shutdown marker says.
+func TestNoProducerIsForgottenIfTheCallerAssumesACrash(t *testing.T) {
+	c := Changed(t, "*", Stopped, noSnapshots)
+	if got := describe(stateOf(c, firstDir(c), evidence.Known{Unclean: true}).Findings); got != "" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestWhatStartupDoesWithDuplicates(t *testing.T) {
+	copied := Copy("../0/t-0", "t-0")
+	rows{
+		{"one lacks its topic id", "a", With{KRaft(0), secondKRaftDisk(copied, noTopicID)}, "serves only"},
+		{"both lack it", "a", With{KRaft(0), noTopicID, secondKRaftDisk(copied)}, "begins empty"},
+		{"a future replica is beside it", "a", With{KRaft(0), Copy("t-0", "t-0"+Future)}, "DirectoryNotEmptyException"},
+	}.check(t, func(c *Cluster, d *evidence.Dir) string {
+		f, _ := stateOf(c, d, evidence.Known{}).Duplicates.Finding(func(*logdir.Dir) bool { return false })
+		return Phrases(f.Broker, "serves only", "begins empty", "DirectoryNotEmptyException")
 	})
 }

@@ -97,9 +97,12 @@ func TestWhichSeriesReplacesAnEarlierOne(t *testing.T) {
 	// The earlier series has the offsets 0 to 11, and the indexes 0 to 3.
 	earlier := drawnSeries("earlier", 0, 3, 3, 3, 3)
 	later := func(first int64, records ...int64) []drawnBatch { return drawnSeries("later", first, records...) }
-	ofFormerLeader := later(3, 4, 6)
-	for i := range ofFormerLeader {
-		ofFormerLeader[i].epoch = -1
+	inEpoch := func(epoch int32, series ...[]drawnBatch) []drawnBatch {
+		batches := slices.Concat(series...)
+		for i := range batches {
+			batches[i].epoch = epoch
+		}
+		return batches
 	}
 	for name, c := range map[string]struct {
 		earlier, later     []drawnBatch
@@ -117,11 +120,15 @@ func TestWhichSeriesReplacesAnEarlierOne(t *testing.T) {
 		"the log has room for both":         {later: slices.Concat(later(4, 4, 6), later(22, 1)), kept: []int{0, 1, 2, 3, 6}},
 		"a snapshot leaves room for both":   {later: later(4, 4, 6), snapshot: 22, kept: []int{0, 1, 2, 3}},
 		"it follows damage":                 {later: slices.Concat(later(0, 0), later(3, 4, 5)), kept: []int{0, 1, 2, 3}},
-		"it is of a former leader":          {later: ofFormerLeader, kept: []int{0, 1, 2, 3}},
+		"it is of a former leader":          {later: inEpoch(-1, later(3, 4, 6)), kept: []int{0, 1, 2, 3}},
 		"it only repeats batches":           {later: slices.Concat(earlier[1:], later(12, 1)), kept: []int{0, 1, 2, 3, 7}},
+		"it repeats batches up to the end":  {later: earlier[1:], kept: []int{0, 1, 2, 3}},
+		"a new leader has the same records": {later: inEpoch(1, earlier[1:], later(12, 1)), kept: []int{0, 4, 5, 6, 7}},
 		"it first repeats a batch":          {later: slices.Concat(earlier[1:2], later(6, 7, 1)), kept: []int{0, 1, 5, 6}},
 		"it begins inside a batch":          {later: later(4, 20, 1), kept: []int{0, 4, 5}},
 		"that batch would cost more":        {earlier: drawnSeries("earlier", 0, 1, 11), later: later(10, 3, 1, 1), kept: []int{0, 1, 3, 4}},
+		"that batch would cost as much":     {earlier: drawnSeries("earlier", 0, 8, 4), later: later(10, 2, 1, 1), kept: []int{0, 2, 3, 4}},
+		"a third series replaces less":      {later: slices.Concat(later(9, 4, 1), drawnSeries("third", 13, 2, 1)), kept: []int{0, 1, 2, 4, 6, 7}},
 		"a third series replaces more":      {later: slices.Concat(later(6, 4, 4), drawnSeries("third", 3, 20, 1)), kept: []int{0, 6, 7}},
 		"a third series replaces a shorter": {later: slices.Concat(later(6, 1), drawnSeries("third", 3, 20, 1)), kept: []int{0, 5, 6}},
 	} {

@@ -2,11 +2,13 @@ package intact_test
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/base/stream/readonly"
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/diagnosis/assess"
@@ -133,6 +135,8 @@ func TestWhatAReaderLeavesOut(t *testing.T) {
 		{"the neighbours correct a damaged header", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 		{"zeros", "abcd", With{Zero(1), Zero(2)}, "0, log-zero-hole 1-2, 3 after loss"},
 		{"a zeroed first batch", "abc", With{Zero(0)}, "log-zero-hole 0-0, 1 after loss, 2"},
+		{"zeros in two places", "abcde", With{Zero(1), Zero(3)}, "0, log-zero-hole 1-1, 2 after loss, log-zero-hole 3-3, 4 after loss"},
+		{"zeros begin where those of the previous log end", "ab|cdef", With{Zero(1), Zero(4)}, "0, log-zero-tail 1-1, 2 after loss, 3, log-zero-hole 4-4, 5 after loss"},
 		{"a torn end of a closed log", "abc|d", With{Tear(1)}, "0, log-torn-tail 1-2, 3 after loss"},
 		{"a torn end of the newest log", "ab", With{Tear(1)}, "0, log-torn-tail 1-1"},
 		{"a running broker is writing there", "ab", With{Tear(1), nothingElse, Running}, "0, being-written 1-1"},
@@ -175,12 +179,14 @@ func TestHealing(t *testing.T) {
 		{"more than a bit", "abc", With{Corrupt(1)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 		{"damage precedes the healed batch", "abcd", With{Corrupt(1), Flip(2)}, "0, batch-crc-mismatch 1-1, 2 by bit after loss, 3"},
 		{"damage follows the healed batch", "abcd", With{Flip(1), Corrupt(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
+		{"its damaged range goes on with garbage", "abcd", With{Flip(1), garble(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
 		{"damage is at that position of another log", "ab|cde", With{Corrupt(1), Flip(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, 3 by bit, 4"},
 		{"the healed batch is below its segment", "a.|cd", With{Flip(2), Shift(2, 1)}, "0, batch-crc-mismatch 2-2, 3 after loss"},
 
 		{"a bit of the base offset", "abc", With{Shift(1, 65)}, "0, 1 by bit, 2"},
 		{"two bits of the base offset", "abc", With{Shift(1, 97)}, "0, out-of-place 1-1, 2 after loss"},
 		{"a bit of both the offset and the value", "abc", With{Flip(1), Shift(1, 65)}, "0, out-of-place 1-1, 2 after loss"},
+		{"a bit of the offset of a compressed message", "", With{Write("0.log", slices.Concat(wrapper(0, 1), wrapper(66, 67), wrapper(4, 5)))}, "0, 2 by bit, 4"},
 		{"a bit of the leader epoch", "abc", With{epoch(1, 4)}, "0, 1 by bit, 2"},
 		{"two bits of the leader epoch", "abc", With{epoch(1, 5)}, "0, 1, 2"},
 		{"a new leader has written the rest", "a/bc", nil, "0, 1, 2"},
@@ -249,6 +255,7 @@ func TestWhatDamageMayHide(t *testing.T) {
 		{"both are before it", "abc.e", With{Corrupt(1), Corrupt(2)}, "[]"},
 		{"the bytes are no batch", "ab..e", With{garble(1)}, "[4]"},
 		{"a damaged batch follows such bytes", "abc.e", With{garble(1), Corrupt(2)}, "[4]"},
+		{"such bytes follow a damaged batch", "abc.e", With{Corrupt(1), garble(2)}, "[4]"},
 		{"the damaged header goes back", "abc.e", With{Corrupt(2), Shift(2, 1)}, "[4]"},
 		{"the damaged header reaches the next batch", "ab..e", With{Corrupt(1), Shift(1, 4)}, "[4]"},
 	}.check(t, where(intact.Options{MayBeCompacted: true}, func(e *intact.Entry) bool { return e.MayHide(3) }))
@@ -289,6 +296,7 @@ func TestReadingAPartOfALog(t *testing.T) {
 	}.check(t, readWith(intact.Options{FromPosition: 2 * batchSize}))
 	rows{
 		{"the skipped batches are no gap", "abcd", nil, "[]"},
+		{"a log that is read whole shows its gap", ".bcd", With{Empty("0.index")}, "[1]"},
 	}.check(t, where(intact.Options{From: 2}, (*intact.Entry).AfterGap))
 	rows{
 		{"a batch reaches into a segment that isn't read", "abc|d", With{Rename("3.log", "2.log"), nothingElse}, "0, 1, out-of-place 2-2"},
@@ -333,7 +341,9 @@ func TestRemainsOf(t *testing.T) {
 		{"its offset is too low", "abcd", With{Corrupt(2), Shift(2, 0)}, "0 damaged, end 4"},
 		{"a damaged marker", "A+c", With{Corrupt(1)}, "0 damaged, end 3"},
 		{"a marker with damaged attributes", "A+c", With{Edit(1, func(b []byte) { b[22] = 0 })}, "0 damaged, end 3"},
+		{"the damaged attributes say that it is a marker", "abc", With{Edit(1, func(b []byte) { b[22] = 0x30 })}, "0 damaged, end 3"},
 		{"bytes that are no batch", "abc", With{garble(1)}, "0 damaged, end 3"},
+		{"such bytes follow a damaged batch", "abcd", With{Corrupt(1), garble(2)}, "0 damaged, end 4"},
 	}.check(t, func(r replica) string {
 		remains := intact.RemainsOf(r.Context(), r.listing.Segments[0].Log, 0)
 		return fmt.Sprintf("%d damaged, end %d", len(remains.Data), remains.End)
@@ -377,6 +387,8 @@ func TestAnOffsetAfterZeros(t *testing.T) {
 		{"the next batch leaves no room for 258", "abc", With{then(258)}, "0, log-zero-hole 1-1, 2 after loss, 258"},
 		{"it leaves room", "abc", With{then(259)}, "0, log-zero-hole 1-1, out-of-place 2-2, 259 after loss"},
 		{"no batch follows", "abc", With{Zero(1), nothingElse}, "0, log-zero-hole 1-1, 2 after loss"},
+		{"a snapshot confirms it", "abc", With{then(259), Write("3.snapshot", batchtest.Snapshot())}, "0, log-zero-hole 1-1, 2 after loss, 259"},
+		{"other damage leaves the offset alone", "abc", With{garble(1), nothingElse, Append("0.log", batchtest.OneRecord(259))}, "0, log-garbage 1-1, 2 after loss, 259"},
 	}.check(t, readWith(intact.Options{MayBeCompacted: true}))
 }
 
@@ -442,15 +454,37 @@ func TestALogThatGoesBack(t *testing.T) {
 	}.check(t, readWith(intact.Options{LookAhead: true}))
 }
 
-// The header of a compressed v1 message has only its last offset.
+// wrapper returns a compressed v1 message with records at these offsets. Its header has only the last one.
+func wrapper(offsets ...int64) []byte {
+	var messages []batchtest.Message
+	for _, offset := range offsets {
+		messages = append(messages, batchtest.V1(offset, 1, nil, nil))
+	}
+	return batchtest.NewWrapper(1, batchtest.Snappy, batchtest.Compression{}, messages...).Append(nil)
+}
+
+// firstBatch reads the whole replica, and returns its first batch.
+func (r replica) firstBatch() *intact.Entry {
+	reader := intact.NewReader(r.Context(), r.logs, intact.Options{})
+	r.Cleanup(reader.Close)
+	return drain(r, reader)[0]
+}
+
 func TestTheOffsetsOfACompressedMessage(t *testing.T) {
-	messages := []batchtest.Message{batchtest.V1(0, 1, nil, nil), batchtest.V1(1, 1, nil, nil)}
-	wrapper := Write("0.log", batchtest.NewWrapper(1, batchtest.Snappy, batchtest.Compression{}, messages...).Append(nil))
-	rows{{"it has two records", "ab", With{wrapper, Empty("0.*index")}, "0-1"}}.check(t, func(r replica) string {
-		reader := intact.NewReader(r.Context(), r.logs, intact.Options{})
-		defer reader.Close()
-		e := drain(r, reader)[0]
-		return fmt.Sprint(e.First, "-", e.Last)
+	rows{
+		{"it has all records", "", With{Write("0.log", wrapper(0, 1, 2))}, "0-2"},
+		{"the cleaner has removed one", "", With{Write("0.log", wrapper(0, 2))}, "0-2, compacted"},
+	}.check(t, func(r replica) string {
+		e := r.firstBatch()
+		return Those(If(true, fmt.Sprint(e.First, "-", e.Last)), If(e.Compacted(), "compacted"))
+	})
+}
+
+// Unlike a batch of v2, a compressed message loses its last offset if the cleaner removes that record.
+func TestCompressedMessagesWithOtherOffsetsMayAgree(t *testing.T) {
+	rows{{"only below the cleaner's offset", "", With{Write("0.log", wrapper(0, 1))}, "false true"}}.check(t, func(r replica) string {
+		e, longer := r.firstBatch(), &intact.Entry{First: 0, Last: 2}
+		return fmt.Sprint(e.Agrees(longer, 0), e.Agrees(longer, 3))
 	})
 }
 
@@ -464,4 +498,160 @@ func TestTheCallerCanStopReading(t *testing.T) {
 		}
 		return fmt.Sprint(cursor.Peek().First)
 	})
+}
+
+// The result has the batches that are kept after 100 zeros.
+func TestWhatConfirmsAnOffsetAfterZeros(t *testing.T) {
+	afterZeros := func(offsets ...int64) With {
+		changes := With{Zeros("0.log", 100), Empty("t-0/*index"), Checkpointed(None)}
+		for _, offset := range offsets {
+			changes = append(changes, Append("0.log", batchtest.OneRecord(offset)))
+		}
+		return changes
+	}
+	rows{
+		{"it continues the batch before them", "a", afterZeros(1, 600), "[0 1 600]"},
+		{"it doesn't", "a", afterZeros(2, 600), "[0 600]"},
+		{"it is zero, and nothing follows", "", afterZeros(0), "[]"},
+		{"it is zero, and the next batch continues it", "", afterZeros(0, 1), "[0 1]"},
+	}.check(t, where(intact.Options{MayBeCompacted: true}, func(*intact.Entry) bool { return true }))
+}
+
+// batch appends a batch with the offsets from first to last to the first log.
+func batch(first, last int64) Change {
+	records := slices.Repeat([]batchtest.Record{batchtest.KV("k", "v")}, int(last-first+1))
+	return Append("0.log", batchtest.NewBatch(first, 1, records...).Encode())
+}
+
+// The third batch begins with the last offset of the second one. If it would fit where it is stored, that offset is damaged.
+func TestABatchThatOverlapsItsPredecessor(t *testing.T) {
+	overlapping := With{batch(0, 2), batch(3, 8), batch(8, 9)}
+	rows{
+		{"the log continues from it", "", With{overlapping, batch(10, 10)}, "0, 3, overlap 8-9, 10"},
+		{"it would exactly fit", "", With{overlapping, batch(11, 11)}, "0, 3, out-of-place 9-10, 11 after loss"},
+		{"there is more room than it needs", "", With{overlapping, batch(20, 20), batch(21, 21)}, "0, 3, out-of-place 9-19, 20 after loss, 21"},
+	}.check(t, readWith(intact.Options{}))
+}
+
+// Offset 1 is missing, and a batch that has it is stored at the end. The result has the batches that are moved there.
+func TestWhichBatchesFillAnEarlierGap(t *testing.T) {
+	rows{
+		{"it fits exactly", "a.cd", With{batch(1, 1)}, "[1]"},
+		{"it reaches past the gap", "a.cd", With{batch(1, 2)}, "[]"},
+		{"it is in a later segment", "a.c|d", With{Append("3.log", batchtest.OneRecord(1))}, "[]"},
+	}.check(t, where(intact.Options{}, func(e *intact.Entry) bool { return e.Moved }))
+}
+
+// With gaps, the offsets 0, 5, 2, 9 may have been 0, 1, 2, 9 as well as 0, 5, 6, 9. Both differ in one bit.
+func TestAWrongOffsetThatMayBeTheNeighbours(t *testing.T) {
+	rows{
+		{"the log has no gap", "abcd", With{Shift(1, 5), nothingElse}, ""},
+		{"it has room for both", "abc......j", With{Shift(1, 5), nothingElse}, "probably damaged, may be the wrong one instead"},
+	}.check(t, func(r replica) string {
+		var messages string
+		o := intact.Options{Heal: true, MayBeCompacted: true, OnLeft: func(l *intact.Left) { messages += l.Message }}
+		reader := intact.NewReader(r.Context(), r.logs, o)
+		defer reader.Close()
+		drain(r, reader)
+		return Phrases(messages, "probably damaged", "may be the wrong one instead")
+	})
+}
+
+// unnamed replaces the logs of a replica by copies whose names have negative offsets, which no segment has.
+func (r replica) unnamed() replica {
+	var files []logdir.Entry
+	for i, log := range r.logs {
+		name := fmt.Sprintf("../%d.log", i-len(r.logs))
+		r.Apply(Write(name, r.Read(log.Path)))
+		target, err := r.store.FS().Open(r.Path(name))
+		r.Must(err)
+		files = append(files, *target.File)
+	}
+	r.logs = intact.Logs(files, nil)
+	return r
+}
+
+// Without a base offset in its name, only an earlier batch of the same file shows which offsets damage had.
+func TestFilesThatArentNamedLikeSegments(t *testing.T) {
+	rows{
+		{"a damaged header follows a batch", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
+		{"it begins the file", "abc", With{Corrupt(0), Shift(0, 77)}, "batch-crc-mismatch 77-77, 1 after loss, 2"},
+		{"it begins a later file", "a|bc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 77-77, 2 after loss"},
+		{"a wrong offset follows a batch", "abcd", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss, 3"},
+		{"that offset begins the file", "abcd", With{Shift(0, 77)}, "out-of-place 77-77, 1 after loss, 2, 3"},
+		{"only the next file contradicts it", "ab|cd", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss, 3"},
+	}.check(t, func(r replica) string { return r.unnamed().read(intact.Options{}) })
+	rows{{"its first offset is no gap", "~~cd", nil, "[]"}}.check(t, func(r replica) string {
+		return where(intact.Options{}, (*intact.Entry).AfterGap)(r.unnamed())
+	})
+}
+
+func TestASegmentThatIsGivenAloneUsesItsIndex(t *testing.T) {
+	rows{{"from offset 2", "abcd", nil, "2, 3"}}.check(t, func(r replica) string {
+		r.logs = intact.Logs(r.listing.Logs(), nil)
+		return r.read(intact.Options{From: 2})
+	})
+}
+
+// The result is what the healed batch at offset 2 reports when another replica supplies it, as positions in batches.
+func TestAHealedBatchGivesWayToAnUntouchedOne(t *testing.T) {
+	rows{
+		{"it is the only damage", "abcde", With{Flip(2)}, "2 to 3"},
+		{"its neighbours are damaged too", "abcde", With{Corrupt(1), Flip(2), Corrupt(3)}, "2 to 3"},
+	}.check(t, func(r replica) string {
+		var reported []string
+		o := intact.Options{Heal: true, OnLeft: func(l *intact.Left) {
+			reported = append(reported, fmt.Sprint(l.Position/batchSize, " to ", l.EndPosition/batchSize))
+		}}
+		reader := intact.NewReader(r.Context(), r.logs, o)
+		defer reader.Close()
+		batches := drain(r, reader)
+		reported = nil
+		for _, e := range batches {
+			e.GiveWay(new(intact.Entry))
+		}
+		return strings.Join(reported, ", ")
+	})
+}
+
+// The caller only takes the first batch. The second log can't be opened, which shows whether the Reader has come to it.
+func TestAReaderOnlyScansALittleAhead(t *testing.T) {
+	rows{
+		{"the first log is short", "a|b", With{Unreadable("1.log")}, "true"},
+		{"it is longer than the window", strings.Repeat("a", 200) + "|b", With{Unreadable("200.log")}, "false"},
+	}.check(t, func(r replica) string {
+		reader := intact.NewReader(r.Context(), r.logs, intact.Options{})
+		_, err := reader.Next()
+		r.Must(err)
+		reader.Close()
+		return fmt.Sprint(reader.Failure() != nil)
+	})
+}
+
+// badFirstSector is a file whose first sector can't be read.
+type badFirstSector struct{ logdir.Opened }
+
+func (f badFirstSector) ReadAt(p []byte, position int64) (int, error) {
+	if position < readonly.Sector {
+		return 0, errors.New("input/output error")
+	}
+	return f.Opened.ReadAt(p, position)
+}
+
+// The first sector of the log has 4096 bytes, and so ends inside the batch at offset 7, whose rest is garbage.
+// The neighbours only show the offsets of both ranges together.
+func TestABadSectorOnlyCostsItsBatches(t *testing.T) {
+	badSector := Do(func(c *Cluster) {
+		c.Options.Open = func(path string) (logdir.Opened, int64, error) {
+			f, size, err := readonly.Open(path)
+			if err == nil && path == c.Path("0.log") {
+				return badFirstSector{f}, size, nil
+			}
+			return f, size, err
+		}
+	})
+	rows{
+		{"the later batches are read", "abcdefghij", With{badSector}, "io-error 0-7, log-garbage 0-7, 8 after loss, 9, fails"},
+		{"other damage keeps its reason", "abcdefghijk", With{badSector, Corrupt(9)}, "io-error 0-7, log-garbage 0-7, 8 after loss, batch-crc-mismatch 9-9, 10 after loss, fails"},
+	}.check(t, readWith(intact.Options{}))
 }

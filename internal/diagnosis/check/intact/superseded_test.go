@@ -20,20 +20,23 @@ func TestTheBatchThatTheLogContinuesFromIsKept(t *testing.T) {
 		compacted bool
 		kept      []int64
 	}{
-		"a longer one":               {stored: batches{{0, 2}, {0, 3}, {3, 1}}, kept: []int64{1, 2}},
-		"a shorter one":              {stored: batches{{0, 4}, {0, 1}, {1, 1}}, kept: []int64{1, 2}},
-		"the later of equal ones":    {stored: batches{{0, 2}, {0, 2}, {2, 1}}, kept: []int64{1, 2}},
-		"the earlier one":            {stored: batches{{0, 3}, {0, 2}, {3, 1}}, kept: []int64{0, 2}},
-		"the middle one":             {stored: batches{{0, 1}, {0, 3}, {0, 2}, {3, 1}}, kept: []int64{1, 3}},
-		"in the middle of the log":   {stored: batches{{0, 1}, {1, 2}, {1, 3}, {4, 1}}, kept: []int64{0, 2, 3}},
-		"a damaged offset there":     {stored: batches{{0, 1}, {1, 2}, {1, 3}, {6, 1}}, kept: []int64{0, 1, 3}},
-		"before the next segment":    {stored: batches{{0, 2}, {0, 3}}, next: 3, kept: []int64{1}},
-		"a damaged offset":           {stored: batches{{0, 3}, {0, 2}, {5, 1}}, kept: []int64{0, 2}},
-		"at the end":                 {stored: batches{{0, 3}, {0, 2}}, kept: []int64{1}},
-		"perhaps a flipped bit":      {stored: batches{{0, 4}, {0, 2}}, kept: []int64{0}},
-		"perhaps after a gap":        {stored: batches{{0, 3}, {0, 2}}, compacted: true, kept: []int64{0}},
-		"three at the end":           {stored: batches{{0, 4}, {0, 4}, {0, 2}}, kept: []int64{2}},
-		"more than the window holds": {stored: slices.Repeat(batches{{0, 2}}, 200), kept: []int64{199}},
+		"a longer one":                         {stored: batches{{0, 2}, {0, 3}, {3, 1}}, kept: []int64{1, 2}},
+		"a shorter one":                        {stored: batches{{0, 4}, {0, 1}, {1, 1}}, kept: []int64{1, 2}},
+		"the later of equal ones":              {stored: batches{{0, 2}, {0, 2}, {2, 1}}, kept: []int64{1, 2}},
+		"the earlier one":                      {stored: batches{{0, 3}, {0, 2}, {3, 1}}, kept: []int64{0, 2}},
+		"the middle one":                       {stored: batches{{0, 1}, {0, 3}, {0, 2}, {3, 1}}, kept: []int64{1, 3}},
+		"in the middle of the log":             {stored: batches{{0, 1}, {1, 2}, {1, 3}, {4, 1}}, kept: []int64{0, 2, 3}},
+		"a damaged offset there":               {stored: batches{{0, 1}, {1, 2}, {1, 3}, {6, 1}}, kept: []int64{0, 1, 3}},
+		"before the next segment":              {stored: batches{{0, 2}, {0, 3}}, next: 3, kept: []int64{1}},
+		"that segment rules out a flipped bit": {stored: batches{{0, 4}, {0, 2}}, next: 2, kept: []int64{1}},
+		"that segment leaves room for all":     {stored: batches{{0, 3}, {0, 2}, {2, 1}}, next: 6, kept: []int64{0}},
+		"a damaged offset":                     {stored: batches{{0, 3}, {0, 2}, {5, 1}}, kept: []int64{0, 2}},
+		"at the end":                           {stored: batches{{0, 3}, {0, 2}}, kept: []int64{1}},
+		"perhaps a flipped bit":                {stored: batches{{0, 4}, {0, 2}}, kept: []int64{0}},
+		"perhaps after a gap":                  {stored: batches{{0, 3}, {0, 2}}, compacted: true, kept: []int64{0}},
+		"three at the end":                     {stored: batches{{0, 4}, {0, 4}, {0, 2}}, kept: []int64{2}},
+		"three before a gap":                   {stored: batches{{0, 1}, {0, 3}, {0, 2}, {5, 1}}, compacted: true, kept: []int64{2, 3}},
+		"more than the window holds":           {stored: slices.Repeat(batches{{0, 2}}, 200), kept: []int64{199}},
 	} {
 		s := batchtest.NewSegment(0)
 		for i, b := range c.stored {

@@ -113,3 +113,28 @@ func TestTolerantReportsTheEndOfTheFile(t *testing.T) {
 		}
 	}
 }
+
+// sparseDisk fails to say where its next data is.
+type sparseDisk struct {
+	endlessZeros
+	err error
+}
+
+func (d sparseDisk) NextData(int64) (int64, error) { return 0, d.err }
+
+// If the disk can't find the next data, the caller reads the bytes instead. An interruption ends the reading.
+func TestTolerantSkipsNoHoleAfterAnError(t *testing.T) {
+	if next, err := (&tolerant{r: sparseDisk{err: errDisk}}).NextData(100); next != 100 || err != nil {
+		t.Errorf("after an error of the disk: %d, %v", next, err)
+	}
+	if _, err := (&tolerant{r: sparseDisk{err: context.Canceled}}).NextData(100); !errors.Is(err, context.Canceled) {
+		t.Errorf("after an interruption: %v", err)
+	}
+}
+
+func TestATruncatedArchiveIsNoBadSector(t *testing.T) {
+	disk := &tolerant{r: &failingReads{io.ErrUnexpectedEOF}}
+	if _, err := disk.ReadAt(make([]byte, sector), 0); !errors.Is(err, io.ErrUnexpectedEOF) || disk.first != nil {
+		t.Errorf("got %v, and it has noted %v", err, disk.first)
+	}
+}
