@@ -57,6 +57,7 @@ func TestALogThatBeginsAfterItsEpoch(t *testing.T) {
 		{"only a tiered log is listed with the start 0", "ab|cd", With{firstIsGone, LogStart(0)}, "uncertain 0-1"},
 		{"Confluent has tiered it", "ab|cd", With{firstIsGone, Write("0.tierstate", "")}, ""},
 		{"the broker has a cache of remote indexes", "ab|cd", With{firstIsGone, LogStart(1), usesTiering}, "doubtful 1-1"},
+		{"that cache and the start 0 show that it is tiered", "ab|cd", With{firstIsGone, LogStart(0), usesTiering}, ""},
 		{"the broker has a list of uploads", "ab|cd", With{firstIsGone, LogStart(1), Disk("b", Copy("../0/meta.properties", "meta.properties"), Has("__remote_log_metadata-0", ""))}, "doubtful 1-1"},
 		{"the broker is configured for tiering", "ab|cd", With{firstIsGone, LogStart(1), Config(withZooKeeper+" remote.log.storage.system.enable=true", "0")}, "doubtful 1-1"},
 		{"a disk that wasn't given may show tiering", "ab|cd", With{firstIsGone, LogStart(1), Formatted}, "doubtful 1-1"},

@@ -315,3 +315,17 @@ func brokerConfig(node, name, value string) Change {
 	record.Get("resourceType").Int = brokerResource
 	return Metadata(record)
 }
+
+func TestTheOtherReplicasOfAPartition(t *testing.T) {
+	rows{
+		{"there are two", "a", With{KRaft(1, 0, 2)}, "[1 2]"},
+		{"there is none", "a", With{KRaft(0)}, "[]"},
+		{"the metadata lacks the topic", "a", withoutT, "unknown"},
+		{"any replica may be this one", "a", With{KRaft(0), noMeta}, "unknown"},
+	}.check(t, func(_ *Cluster, d *evidence.Dir) string {
+		if copies := d.Copies("t", TopicID("t"), 0); copies.Known {
+			return fmt.Sprint(copies.Others)
+		}
+		return "unknown"
+	})
+}

@@ -547,3 +547,16 @@ func TestOneFindingNamesAllFeaturesThatAReleaseLacks(t *testing.T) {
 		return Phrases(d.Fit().Faults[0].Message, "can't use metadata.version", "can't use group.version", "Nor can it use metadata.version")
 	})
 }
+
+// The broker has moved t-0 to the first log dir after that was listed, so the line belongs there.
+func TestACleanerLineMayArriveWithItsPartition(t *testing.T) {
+	c := Changed(t, "a<", single, gone, secondKRaftDisk(Has("t-0", "a<")), Running)
+	d := firstDir(c)
+	if d.SurplusCleanerLines() == nil {
+		t.Fatal("the line isn't surplus before the move")
+	}
+	c.Apply(Mkdir("t-0"))
+	if lines := d.SurplusCleanerLines(); lines != nil {
+		t.Errorf("got %v", lines)
+	}
+}

@@ -113,12 +113,15 @@ func TestALeaderEpochPastTheEnd(t *testing.T) {
 // With the formats v0 and v1, a follower keeps its snapshots when it truncates its log.
 func TestASnapshotPastTheEnd(t *testing.T) {
 	empty := Write("4.snapshot", batchtest.Snapshot())
+	const afterTwoMessages = 70 // bytes
+	laterBatchOfV2 := With{Append("0.log", batchtest.OneRecord(2)), Write("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 2, Position: afterTwoMessages}))}
 	withProducer := Write("4.snapshot", batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 5, LastOffset: 3}))
 	rows{
 		{"the format v2", "ab", With{empty}, "lost 2-3"},
 		{"the format v2 without epochs", "ab", With{empty, Epochs()}, "lost 2-3"},
 		{"the format v1", "ab", With{Legacy(0, 2), empty}, "uncertain 2-3"},
 		{"the format v1, and a producer", "ab", With{Legacy(0, 2), withProducer}, "lost 2-3"},
+		{"the topic has changed from v1 to v2", "ab", With{Legacy(0, 2), laterBatchOfV2, empty}, "uncertain 3-3"},
 		{"the format v1, and a high watermark", "ab", With{Legacy(0, 2), empty, HighWatermark(3)}, "lost 2-3"},
 		{"neither batches nor epochs", "", With{empty}, "uncertain 0-3"},
 		{"no batches, but an epoch", "", With{empty, Epochs(0)}, "lost 0-3"},

@@ -100,6 +100,8 @@ func TestRetiredOrLost(t *testing.T) {
 		{"the broker never had the replica", "a", With{own(on{"t": 1, "u": 0}), newer(50, on{"t": 1, "u": 0})}, stray},
 		{"it was moved, without the broker's own copy", "a", With{noOwn, newer(50, on{"t": 1, "u": 0})}, retired},
 		{"it is gone, without the broker's own copy", "a", With{noOwn, newer(50, on{"u": 0})}, "warning partition-stray"},
+		{"a copy of another cluster isn't the broker's own", "a", With{noOwn, newer(50, on{"u": 0}), Disk("x", Meta("version=1 node.id=0 cluster.id=x"), MetadataSnapshot(10, on{"t": 0}))}, "warning partition-stray"},
+		{"nor is a copy of an unknown node", "a", With{noOwn, newer(50, on{"u": 0}), peer(2, MetadataSnapshot(10, on{"t": 0}), noMeta)}, "warning partition-stray"},
 		{"the broker has never served it", "a", With{noOwn, HighWatermark(None), newer(50, on{"t": 1, "u": 0})}, stray},
 	}.check(t, findings)
 }

@@ -126,9 +126,11 @@ func TestWhichSeriesReplacesAnEarlierOne(t *testing.T) {
 		"a new leader has the same records": {later: inEpoch(1, earlier[1:], later(12, 1)), kept: []int{0, 4, 5, 6, 7}},
 		"it first repeats a batch":          {later: slices.Concat(earlier[1:2], later(6, 7, 1)), kept: []int{0, 1, 5, 6}},
 		"it begins inside a batch":          {later: later(4, 20, 1), kept: []int{0, 4, 5}},
+		"it begins with the last offset":    {later: later(11, 20, 1), kept: []int{0, 1, 2, 4, 5}},
+		"the earlier one is a single batch": {earlier: drawnSeries("earlier", 0, 12), later: later(3, 20, 1), kept: []int{1, 2}},
 		"that batch would cost more":        {earlier: drawnSeries("earlier", 0, 1, 11), later: later(10, 3, 1, 1), kept: []int{0, 1, 3, 4}},
 		"that batch would cost as much":     {earlier: drawnSeries("earlier", 0, 8, 4), later: later(10, 2, 1, 1), kept: []int{0, 2, 3, 4}},
-		"a third series replaces less":      {later: slices.Concat(later(9, 4, 1), drawnSeries("third", 13, 2, 1)), kept: []int{0, 1, 2, 4, 6, 7}},
+		"a third series replaces less":      {later: slices.Concat(later(6, 7, 1, 1), drawnSeries("third", 13, 3, 1)), kept: []int{0, 1, 4, 7, 8}},
 		"a third series replaces more":      {later: slices.Concat(later(6, 4, 4), drawnSeries("third", 3, 20, 1)), kept: []int{0, 6, 7}},
 		"a third series replaces a shorter": {later: slices.Concat(later(6, 1), drawnSeries("third", 3, 20, 1)), kept: []int{0, 5, 6}},
 	} {

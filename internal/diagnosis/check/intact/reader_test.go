@@ -148,6 +148,7 @@ func TestWhatAReaderLeavesOut(t *testing.T) {
 		{"damage follows the swapped batches", "abcdef", With{stored(0, 2, 1, 3, 4, 5), Corrupt(4)}, "0, 1 moved, 2, 3, batch-crc-mismatch 4-4, 5 after loss"},
 		{"an offset is too high", "abc", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss"},
 		{"an offset is too low", "abcde", With{Shift(3, 0)}, "0, 1, 2, out-of-place 3-3, 4 after loss"},
+		{"no offset is free for a batch that is too low", "abc", With{batch(1, 1), batch(3, 3), nothingElse}, "0, 1, 2, out-of-place, 3 after loss"},
 		{"an offset is below its segment", "a.|cde", With{Shift(3, 1)}, "0, 2, out-of-place 3-3, 4 after loss"},
 		{"a log repeats a batch of the previous one", "a|b", With{Copy("0.log", "1.log"), Append("1.log", batchtest.OneRecord(1))}, "0, duplicate 0-0, 1"},
 		{"the last offset is too high", "ab", With{Shift(1, 4097)}, "0, out-of-place 1-1"},
@@ -254,6 +255,7 @@ func TestWhatDamageMayHide(t *testing.T) {
 		{"two damaged batches surround it", "ab..ef", With{Corrupt(1), Corrupt(4)}, "[5]"},
 		{"both are before it", "abc.e", With{Corrupt(1), Corrupt(2)}, "[]"},
 		{"the bytes are no batch", "ab..e", With{garble(1)}, "[4]"},
+		{"they begin the log", "a...e", With{garble(0)}, "[4]"},
 		{"a damaged batch follows such bytes", "abc.e", With{garble(1), Corrupt(2)}, "[4]"},
 		{"such bytes follow a damaged batch", "abc.e", With{Corrupt(1), garble(2)}, "[4]"},
 		{"the damaged header goes back", "abc.e", With{Corrupt(2), Shift(2, 1)}, "[4]"},
@@ -434,6 +436,7 @@ func TestLogsOfSingleFiles(t *testing.T) {
 
 func TestNilAndEmptyAreHarmless(t *testing.T) {
 	(*intact.Entry)(nil).Release()
+	intact.Made(batchtest.OneRecord(0)).LeaveOut(intact.Duplicate, "it has no reader to report to")
 	if logs := intact.Logs(nil, new(logdir.Partition)); len(logs) > 0 {
 		t.Error(logs)
 	}
@@ -451,6 +454,8 @@ func TestALogThatGoesBack(t *testing.T) {
 		{"it replaces the last two", "abc", again(1, 2, 3), "0, overlap 1-1, overlap 2-2, 1, 2, 3"},
 		{"the earlier batches follow a gap", "a.cd", again(2, 3, 4), "0, overlap 2-2, overlap 3-3, 2, 3, 4"},
 		{"it only repeats batches", "abcd", With{stored(0, 1, 2, 1, 2, 3)}, "0, 1, 2, duplicate 1-1, duplicate 2-2, 3"},
+		{"damage precedes a refused batch", "abc", With{Corrupt(1), again(2, 3)}, "0, batch-crc-mismatch 1-1, overlap 2-2, 2 after loss, 3"},
+		{"damage precedes a replaced series", "abcd", With{Corrupt(1), again(2, 3, 4)}, "0, batch-crc-mismatch 1-1, overlap 2-2, overlap 3-3, 2 after loss, 3, 4"},
 	}.check(t, readWith(intact.Options{LookAhead: true}))
 }
 
@@ -513,6 +518,7 @@ func TestWhatConfirmsAnOffsetAfterZeros(t *testing.T) {
 		{"it continues the batch before them", "a", afterZeros(1, 600), "[0 1 600]"},
 		{"it doesn't", "a", afterZeros(2, 600), "[0 600]"},
 		{"it is zero, and nothing follows", "", afterZeros(0), "[]"},
+		{"the name of the next segment leaves no room", "a", With{afterZeros(2), Write("4.log", slices.Concat(batchtest.OneRecord(600), batchtest.OneRecord(601)))}, "[0 2 600 601]"},
 		{"it is zero, and the next batch continues it", "", afterZeros(0, 1), "[0 1]"},
 	}.check(t, where(intact.Options{MayBeCompacted: true}, func(*intact.Entry) bool { return true }))
 }
@@ -543,7 +549,7 @@ func TestWhichBatchesFillAnEarlierGap(t *testing.T) {
 }
 
 // With gaps, the offsets 0, 5, 2, 9 may have been 0, 1, 2, 9 as well as 0, 5, 6, 9. Both differ in one bit.
-func TestAWrongOffsetThatMayBeTheNeighbours(t *testing.T) {
+func TestEitherOfTwoBatchesMayHaveTheWrongOffset(t *testing.T) {
 	rows{
 		{"the log has no gap", "abcd", With{Shift(1, 5), nothingElse}, ""},
 		{"it has room for both", "abc......j", With{Shift(1, 5), nothingElse}, "probably damaged, may be the wrong one instead"},
@@ -581,6 +587,9 @@ func TestFilesThatArentNamedLikeSegments(t *testing.T) {
 		{"that offset begins the file", "abcd", With{Shift(0, 77)}, "out-of-place 77-77, 1 after loss, 2, 3"},
 		{"only the next file contradicts it", "ab|cd", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss, 3"},
 	}.check(t, func(r replica) string { return r.unnamed().read(intact.Options{}) })
+	rows{{"no index leads to an offset", "abcd", nil, "0, 1, 2, 3"}}.check(t, func(r replica) string {
+		return r.unnamed().read(intact.Options{From: 2})
+	})
 	rows{{"its first offset is no gap", "~~cd", nil, "[]"}}.check(t, func(r replica) string {
 		return where(intact.Options{}, (*intact.Entry).AfterGap)(r.unnamed())
 	})
@@ -654,4 +663,52 @@ func TestABadSectorOnlyCostsItsBatches(t *testing.T) {
 		{"the later batches are read", "abcdefghij", With{badSector}, "io-error 0-7, log-garbage 0-7, 8 after loss, 9, fails"},
 		{"other damage keeps its reason", "abcdefghijk", With{badSector, Corrupt(9)}, "io-error 0-7, log-garbage 0-7, 8 after loss, batch-crc-mismatch 9-9, 10 after loss, fails"},
 	}.check(t, readWith(intact.Options{}))
+}
+
+// The result is the number of batches in each range that is left out.
+func TestOnlyDamageWithAHeaderCountsAsABatch(t *testing.T) {
+	rows{
+		{"a wrong checksum", "abc", With{Corrupt(1)}, "[1]"},
+		{"garbage", "abc", With{garble(1)}, "[0]"},
+	}.check(t, func(r replica) string {
+		var counts []int64
+		reader := intact.NewReader(r.Context(), r.logs, intact.Options{OnLeft: func(l *intact.Left) { counts = append(counts, l.Batches) }})
+		defer reader.Close()
+		drain(r, reader)
+		return fmt.Sprint(counts)
+	})
+}
+
+func TestABatchInTwoPiecesKnowsWhereBothAre(t *testing.T) {
+	rows{{"another batch is between them", "ab", With{stored(1, 0, 1)}, "0 to 100, and from 1246"}}.check(t, func(r replica) string {
+		r.logs = []*intact.Log{intact.Carved(r.store.FS(), []intact.Range{
+			{File: r.Path("0.log"), Position: 0, EndPosition: 100},
+			{File: r.Path("0.log"), Position: 2*batchSize + 100, EndPosition: 3 * batchSize},
+		})}
+		e := r.firstBatch()
+		return fmt.Sprint(e.FromPosition, " to ", e.ToPosition, ", and from ", e.Rest.Position)
+	})
+}
+
+// The window has 8 MiB, but at least two batches. The result is how many of four batches wait after the first has left it.
+func TestLargeBatchesFillTheWindow(t *testing.T) {
+	fourOf := func(bytes int) Change {
+		return Do(func(c *Cluster) {
+			var log []byte
+			for offset := range int64(4) {
+				log = append(log, batchtest.NewBatch(offset, 1, batchtest.Record{Value: make([]byte, bytes)}).Encode()...)
+			}
+			c.Apply(Write("0.log", log))
+		})
+	}
+	rows{
+		{"small batches", "", With{fourOf(100)}, "3"},
+		{"batches of 4 MiB", "", With{fourOf(4 << 20)}, "1"},
+	}.check(t, func(r replica) string {
+		reader := intact.NewReader(r.Context(), r.logs, intact.Options{})
+		defer reader.Close()
+		_, err := reader.Next()
+		r.Must(err)
+		return fmt.Sprint(len(reader.Ahead()))
+	})
 }
