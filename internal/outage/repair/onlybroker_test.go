@@ -49,6 +49,15 @@ func TestWhichOutcomeWouldBeAGuess(t *testing.T) {
 	}.Check(t, func(t open) bool { return t.NeedsGuess() })
 }
 
+func TestACrashOnlyJustifiesAnAbortIfTheMarkerWasNotFlushed(t *testing.T) {
+	const marker = 4
+	for recoveryPoint, want := range map[int64]string{marker: giveUp + " --abort", marker + 1: giveUp} {
+		s := zooKeeper(t, "ab|cD+").zero(0, 0, marker).losesPower(0, marker+1)
+		o := s.write("0"+recoveryPoints, entry(recoveryPoint)).plan()
+		o.runs(o.Question().OnlyBroker, want)
+	}
+}
+
 func TestTheConditionForAnOnlyBrokerNamesUnknownDisks(t *testing.T) {
 	for name, c := range map[string]struct {
 		s         *scene

@@ -44,11 +44,10 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 	for _, o := range q.Seen.Replicas {
 		t.held = append(t.held, o.PresentOffsets())
 	}
-	hasCrashed := situation.HasCrashed(l.Replica.Listing)
 	var unread survey.UnreadCopies
 	for _, u := range unanswered {
 		d := t.about(u)
-		d.Transaction.EndsCrashedLog = hasCrashed && isPastEnd(u.Hole)
+		d.Transaction.EndsCrashedLog = isPastEnd(u.Hole) && wasUnflushedInCrash(l.Replica, u.Hole.First)
 		if !d.Transaction.IsProven() {
 			unread = unread.With(coordinators.UnreadCopies(ctx, l.Replica.LogDir.Evidence.Listing, u.ProducerID))
 		}
@@ -64,6 +63,11 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 		}
 	}
 	return decisions
+}
+
+// wasUnflushedInCrash reports whether a crash can have taken an offset from a replica. It can't take what is below the recovery point.
+func wasUnflushedInCrash(r *survey.Replica, offset int64) bool {
+	return situation.HasCrashed(r.Listing) && offset >= situation.RecoveryPointOf(r.Listing).Value
 }
 
 // askForUnread replaces the advice about a transaction while some logs may still show its outcome.

@@ -280,8 +280,8 @@ type OpenTransaction struct {
 	// AtLostEnd means that all that followed is lost, here or in its coordinator's log. An abort is then the same as losing this
 	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if no log knows better.
 	AtLostEnd bool
-	// EndsCrashedLog means that its broker has crashed, and that no intact batch follows the offsets at which its marker may have
-	// been. Unlike with AtLostEnd, the log may have other damage too.
+	// EndsCrashedLog means that its broker has crashed before it flushed the offsets at which its marker may have been, and that
+	// no intact batch follows them. Unlike with AtLostEnd, the log may have other damage too.
 	EndsCrashedLog bool
 	// CommittedElsewhere means that its coordinator or another partition shows a commit, so kafsck recommends the commit instead.
 	CommittedElsewhere bool
