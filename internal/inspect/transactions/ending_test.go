@@ -40,7 +40,7 @@ func TestTheAdviceForAnOpenTransaction(t *testing.T) {
 	}{
 		"the coordinator will end it":                 {open: Transaction{Coordinator: inCharge}, first: `let the producer "job" finish`},
 		"the coordinator is unknown":                  {first: "find-hanging", abortsLater: "minutes), abort"},
-		"its log is on another broker":                {open: Transaction{unread: survey.UnreadCopies{Brokers: []int32{2}}}, first: "find-hanging", abortsLater: "on broker 2"},
+		"its log is on another broker":                {open: Transaction{unread: survey.UnreadCopies{Brokers: []int32{2}}}, first: "find-hanging", abortsLater: "look for a commit"},
 		"the coordinator has moved on":                {open: Transaction{Coordinator: new(Coordinator)}, first: "find-hanging", abortsLater: "minutes), abort"},
 		"the coordinator is behind":                   {open: Transaction{Coordinator: &Coordinator{isBehind: true}}, first: "find-hanging", abortsLater: "is locked out, abort"},
 		"it was aborted, and the next one is pending": {open: Transaction{Decided: new(Aborted), Coordinator: inCharge}, first: "as its coordinator did"},
@@ -85,5 +85,16 @@ func TestNoAbortIsOfferedInADirectoryThatNoBrokerServes(t *testing.T) {
 		if open := scanDir(t, dir).transactions[0]; open.Abort != nil {
 			t.Errorf("%s: %s", name, *open.Abort)
 		}
+	}
+}
+
+func TestAnUnreadDiskAndAnUnreadBrokerEachHaveAStep(t *testing.T) {
+	partition := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 1)}, clean: true}.write(t)
+	steps := reportOn(t, partition).stepsToReadMore(survey.UnreadCopies{LogDirs: true, Brokers: []int32{2}})
+	if len(steps) != 2 || !strings.HasSuffix(steps[0].Line(), " LOGDIR") {
+		t.Fatalf("%+v", steps)
+	}
+	if fetch := steps[1].Line(); !strings.Contains(fetch, "BROKER2:LOGDIR") || strings.Count(fetch, "LOGDIR") != 1 {
+		t.Errorf("LOGDIR must only stand for the log dir of the other broker: %s", fetch)
 	}
 }

@@ -183,8 +183,15 @@ func TestACopyOfTheCoordinatorsLogShowsTheCommit(t *testing.T) {
 	if step := reportOn(t, lone, fetched).NextStep(false); !strings.Contains(step.Why, "other logs show a commit") {
 		t.Errorf("a lone copy: %+v", step)
 	}
-	if got := adviceFor(t, lone); !strings.Contains(got, "kafsck transactions --partition pay-0 LOGDIR FETCHED\n") {
-		t.Errorf("a lone copy without that log:\n%s", got)
+}
+
+func TestACopiedPartitionIsCheckedInItsLogDirsBeforeAnAbort(t *testing.T) {
+	partition := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 1)}, clean: true}.write(t)
+	got := adviceFor(t, moveInto(t, t.TempDir(), partition))
+	for _, want := range []string{"kafsck transactions --partition pay-0 LOGDIR\n", "no other log dir is left to check, abort"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing from:\n%s", want, got)
+		}
 	}
 }
 

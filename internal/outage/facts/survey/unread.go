@@ -30,8 +30,8 @@ type UnreadCopies struct {
 	LogDirs bool
 	// EmptyDir is the mount point of such a disk, if it is among the given log dirs, and otherwise "".
 	EmptyDir string
-	// UnknownDisks means that no file says how many disks a given broker has. That alone is no sign of an unread copy, but a
-	// condition that rules out the other copies must rule these out too.
+	// UnknownDisks means that no file says how many disks a given broker has, or that a partition was given without its log dir.
+	// That alone is no sign of an unread copy, but a condition that rules out the other copies must rule these out too.
 	UnknownDisks bool
 	// AreCopied means that the operator has given a copy for each of those brokers, as asked. Only the operator knows whether
 	// these are current, so they stay unread, but asking for them again would lead in a circle.
@@ -226,11 +226,12 @@ func (c *Coordinators) findUnread(d *logdir.Dir, log string) UnreadCopies {
 	isOfNoBroker := func(o *logdir.Dir) bool { return o.ClusterID() != d.ClusterID() || o.Node() < 0 }
 	dirs := slices.DeleteFunc(c.Store.Dirs(), isOfNoBroker)
 	copies := c.countCopies(d, dirs)
+	mayHaveOtherDisk := func(o *logdir.Dir) bool { return !hasAllDisks(c.Store.DirEvidence(o)) }
 	unread := UnreadCopies{
 		Log:            log,
 		UnknownBrokers: !isKnown,
 		LogDirs:        slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return c.disks.areIncomplete(c.Store.DirEvidence(o), c.Leaders) }),
-		UnknownDisks:   slices.ContainsFunc(dirs, func(o *logdir.Dir) bool { return !hasAllDisks(c.Store.DirEvidence(o)) }),
+		UnknownDisks:   isOfNoBroker(d) || slices.ContainsFunc(dirs, mayHaveOtherDisk),
 		AreCopied:      isKnown || copies[log] > 0,
 	}
 	for number, nodes := range assigned {
