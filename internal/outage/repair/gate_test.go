@@ -20,7 +20,14 @@ func (s *scene) restartedSinceDigest(node int) *scene {
 func TestTheGateKnowsWhichCopiesAreUnread(t *testing.T) {
 	bothDamaged := func() *scene { return kraft(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0) }
 	emptyPeer := func() *scene { return zooKeeper(t, "ab|c", "ab|c").zero(0, 0).newDisk(1).leaders(offline) }
+	shortPeer := func(picture string) *scene {
+		return kraft(t, "a/b|c", picture).zero(0, 1).write("0"+watermarks, entry(3))
+	}
 	repairtest.Rows[*scene, bool]{
+		"a digest from an earlier epoch":   {In: shortPeer("a").digest(1), Want: true},
+		"the digest of a lagging broker":   {In: shortPeer("a").inSync(0).digest(1)},
+		"the later epoch is uncommitted":   {In: shortPeer("a").write("0"+watermarks, entry(1)).digest(1)},
+		"a crash has taken its records":    {In: shortPeer("a").write("1"+leaderEpochs, "0\n2\n0 0\n1 1\n").digest(1)},
 		"all replicas":                     {In: bothDamaged()},
 		"one replica of two":               {In: bothDamaged().only("0"), Want: true},
 		"a current digest":                 {In: bothDamaged().digest(1)},

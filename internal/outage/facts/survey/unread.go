@@ -90,14 +90,28 @@ func (p *Partition) unreadOnOtherBrokers() UnreadCopies {
 	}
 }
 
-// WithOutdatedDigest returns the brokers whose replicas are only known from a digest that is older than their last startup.
+// WithOutdatedDigest returns the brokers whose replicas are only known from a digest, although they have run since it was written.
 func (p *Partition) WithOutdatedDigest() (nodes []int32) {
-	for _, node := range p.cluster.withOutdatedDigest {
-		if p.OnBroker(node) != nil {
-			nodes = append(nodes, node)
+	for _, digest := range p.cluster.Remote {
+		r := p.OnBroker(digest.Node)
+		if r != nil && (slices.Contains(p.cluster.withOutdatedDigest, r.Node) || p.lacksCommittedEpoch(r)) {
+			nodes = append(nodes, r.Node)
 		}
 	}
 	return nodes
+}
+
+// lacksCommittedEpoch reports whether a replica that may lead doesn't know a leader epoch in which records were committed. Then its
+// digest is from before that epoch. A replica that has lagged or been down since then couldn't lead, and a power cut can take
+// records, but not the entry of their epoch, which a broker flushes at once.
+func (p *Partition) lacksCommittedEpoch(r *Replica) bool {
+	if !slices.Contains(p.Eligible, r.Node) || len(r.Epochs) == 0 || r.EpochsInferred {
+		return false
+	}
+	return slices.ContainsFunc(p.Local(), func(local *Replica) bool {
+		committed, _ := local.Epochs.At(local.HighWatermark - 1)
+		return committed > r.Epochs.Latest()
+	})
 }
 
 // IsOutdated reports whether the available metadata shows that a broker has run since its digest was written. A

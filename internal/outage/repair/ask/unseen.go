@@ -30,7 +30,9 @@ func (q Partition) UnseenReplica(l *rewrite.Log, lost offsets.Spans, elections *
 		return fmt.Sprintf("the paths that you gave have no intact records at %s, but %s may have them", offsets, who)
 	})
 	if outdated := q.Seen.WithOutdatedDigest(); outdated != nil {
-		d.AddToSituation("; what you gave for " + survey.Brokers(outdated) + " is a digest from before the last startup")
+		remark := "the digest that you gave for " + survey.Brokers(outdated) + " seems outdated"
+		d.AddToSituation("; " + remark)
+		d.ShortAdvice += " (" + remark + ")"
 	}
 	d.StartupLosesNoMore = q.Seen.Assigned == nil && q.startupLosesNoMore(l)
 	if restored := l.Target.Restored; restored != nil {
