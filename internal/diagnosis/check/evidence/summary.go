@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -65,6 +66,8 @@ func (c *Cluster) Summary() *Summary {
 			s.Configs = append(s.Configs, configSummary{resource, values})
 		}
 	}
+	// Two digests of the same files must be equal.
+	slices.SortFunc(s.Configs, func(a, b configSummary) int { return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name)) })
 	return s
 }
 

@@ -1,9 +1,12 @@
 package remote
 
 import (
+	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/base/order"
 	"github.com/kafsck/kafsck/internal/diagnosis/replicas/digest"
 	"github.com/kafsck/kafsck/internal/diagnosis/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
@@ -30,7 +33,8 @@ const howToWriteDigest = `stop that broker, and run "kafsck scrub --digest FILE 
 
 // Load returns the brokers that these digests describe, and adds their cluster metadata to the store. It
 // skips the digests of brokers whose log dirs are in the store, so that the operator can give the same files
-// on every machine. If a digest is unusable or may be out of date, Load explains that through note.
+// on every machine. Of two digests of one broker, it takes the newer one.
+// If a digest is unusable or may be out of date, Load explains that through note.
 func Load(s *store.Store, paths []string, note func(format string, args ...any)) (brokers []*inventory.Broker, err error) {
 	from := make(map[int32]string) // the path of each broker's digest
 	for _, path := range paths {
@@ -46,12 +50,19 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 		case earlier < 0:
 			brokers = append(brokers, h.Inventory)
 			from[h.BrokerID] = path
-		// The advice for an outdated digest adds a new one to the same command.
-		case survey.IsOutdated(s, h.Inventory) == survey.IsOutdated(s, brokers[earlier]):
-			return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
-		case !survey.IsOutdated(s, h.Inventory):
-			brokers[earlier] = h.Inventory
-			from[h.BrokerID] = path
+		case reflect.DeepEqual(h.Inventory, brokers[earlier]):
+			// The advice to fetch a digest from each broker keeps those that were given, so this may be the same one again.
+		default:
+			older := path
+			switch byDate := compareDates(s, h.Inventory, brokers[earlier]); {
+			case byDate == 0:
+				return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only a current one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
+			case byDate > 0:
+				older = from[h.BrokerID]
+				brokers[earlier] = h.Inventory
+				from[h.BrokerID] = path
+			}
+			note("note: %s is not used, because %s is a newer digest of broker %d", older, from[h.BrokerID], h.BrokerID)
 		}
 	}
 	for _, b := range brokers {
@@ -66,6 +77,15 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 		}
 	}
 	return brokers, nil
+}
+
+// compareDates is positive if a is the newer of two digests of one broker, negative if b is, and 0 if nothing shows their order.
+func compareDates(s *store.Store, a, b *inventory.Broker) int {
+	// A digest without a metadata log may be that of only one disk, so it only replaces one that is known to be outdated.
+	if a.MetadataOffset < 0 || b.MetadataOffset < 0 {
+		return order.TrueFirst(survey.IsOutdated(s, a), survey.IsOutdated(s, b))
+	}
+	return cmp.Or(cmp.Compare(a.MetadataEpoch, b.MetadataEpoch), cmp.Compare(a.MetadataOffset, b.MetadataOffset))
 }
 
 // readHeader returns the header of a digest. It fails if the digest belongs to another cluster.
