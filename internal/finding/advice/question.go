@@ -54,7 +54,7 @@ func (q *Question) OtherCases() []Step {
 	if q.OnlyBroker.IsZero() {
 		return q.Otherwise
 	}
-	return append(slices.Clone(q.Otherwise), q.OnlyBroker)
+	return slices.Concat(q.Otherwise, q.OnlyBroker.Safer, []Step{q.OnlyBroker})
 }
 
 // IsAboutNewDisk reports whether the question is about starting on a new disk, the only kind without its own field.

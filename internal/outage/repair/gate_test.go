@@ -54,6 +54,6 @@ func TestTheGateStopsALossThatThePlanDoesNotKnow(t *testing.T) {
 
 func TestAnEmptyDiskOfAPeerIsMountedFirst(t *testing.T) {
 	o := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).newDisk(1).leaders(offline).plan()
-	o.offers(byHand, fromBackup, giveUp)
+	o.offers(byHand, fromBackup+" --fill", giveUp)
 	repairtest.Mentions(t, o.NextStep(o.decision()).Instruction, o.s.Dirs[1], true)
 }

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -87,4 +88,49 @@ func TestAnOnlyZooKeeperBrokerCanGiveUpItsOldDisk(t *testing.T) {
 
 	o = zooKeeper(t, "a", "a").newDisk(0).plan()
 	o.runs(o.Question().OnlyBroker, "")
+}
+
+// withBackupOfOldDisk replaces the disk of broker 0, and accepts the loss of all that its backup lacks.
+func (s *scene) withBackupOfOldDisk() *scene {
+	s.copyDir("0", "backup").newDisk(0).withOtherDisk().from("backup").fill(0)
+	s.options.AcceptLoss = []string{"*"}
+	return s
+}
+
+func TestAnOnlyZooKeeperBrokerCanRestoreItsOldDisk(t *testing.T) {
+	o := zooKeeper(t, "a").newDisk(0).withOtherDisk().plan()
+	cases := o.Question().OtherCases()
+	o.runs(cases[len(cases)-2], fromBackup+" --fill --accept-loss")
+
+	// Even without records, the offsets that retention has deleted must not be used again.
+	for _, s := range []*scene{zooKeeper(t, "ab|c"), zooKeeper(t, "ab").emptiedAt(2)} {
+		newest := segmentFile(0, 2, ".log")
+		content := s.content(newest)
+		s.withBackupOfOldDisk().repair().leaves(newest, content)
+		s.options = Options{}
+		s.plans()
+	}
+}
+
+func TestFillAloneRestoresTheOldDiskButGivesNothingUp(t *testing.T) {
+	s := zooKeeper(t, "ab").withBackupOfOldDisk()
+	s.options.AcceptLoss = nil
+	s.repair().is("write-log 0/t-0")
+	s.options = Options{}
+	s.plans(unknownDisk)
+}
+
+func TestTheOldDiskIsNotGivenUpBesideABackupThatHasNoPlace(t *testing.T) {
+	const ofCluster = "version=0\nbroker.id=0\ncluster.id="
+	withPeer := zooKeeper(t, "ab", "ab").withBackupOfOldDisk()
+	ofOtherCluster := zooKeeper(t, "ab").write("0/meta.properties", ofCluster+"one\n").withBackupOfOldDisk()
+	ofOtherCluster.write("backup/meta.properties", ofCluster+"two\n")
+	for _, s := range []*scene{withPeer, ofOtherCluster} {
+		_, err := Read(t.Context(), s.open(), s.options)
+		repairtest.Mentions(t, fmt.Sprint(err), s.at("backup"), true)
+	}
+}
+
+func TestTheOldDiskIsNotGivenUpWhileItsBackupNeedsADecision(t *testing.T) {
+	zooKeeper(t, "aB+c|d").cleanShutdown(0).zero(0, 2).withBackupOfOldDisk().plans("transaction? 0/t-0")
 }

@@ -37,10 +37,13 @@ func makePlan(ctx context.Context, cluster *survey.Cluster, o Options) (*Plan, e
 	plan.findContradictedAnswers(ctx)
 	for _, d := range report.Dirs {
 		refetchUnloadable(&plan.Work, planned.ReplicasIn(plan.partitions, d), plan.elections)
-		result := dirs.Plan(d, dirs.Inputs{
+		result, err := dirs.Plan(d, dirs.Inputs{
 			Cluster: cluster, Partitions: plan.partitions, Earlier: plan.Work, Manual: plan.manual(),
 			AcceptsEveryLoss: slices.Contains(o.AcceptLoss, "*"),
 		})
+		if err != nil {
+			return nil, err
+		}
 		plan.Add(result.Work)
 		if err := dirs.CheckLogStartAnswers(d, plan.partitions, result.Work); err != nil {
 			return nil, err

@@ -9,9 +9,22 @@ import (
 
 func TestAPartitionWithoutATraceIsOnlyCreatedOnRequest(t *testing.T) {
 	vanished := func() *scene { return kraft(t, "ab").remove("0/t-0", "0/*-checkpoint").cleanShutdown(0) }
-	vanished().plans("lost-partition? 0/t-0").offers(byHand, fromBackup, giveUp).recommends("")
+	vanished().plans("lost-partition? 0/t-0").offers(byHand, fromBackup+" --fill", giveUp).recommends("")
 	vanished().acceptLoss().plans("write-topic-id 0/t-0", "lose 0..-1")
 	vanished().fill(0).plans("lost-partition? 0/t-0").recommends("") // the disk may only be unmounted
+}
+
+func TestAPartitionWithoutRecordsIsRestoredFromItsBackup(t *testing.T) {
+	for _, base := range []int64{0, 500} {
+		s := kraft(t, "a").emptiedAt(base).copyDir("0/t-0", "backup/t-0").remove("0/t-0", "0/*-checkpoint").cleanShutdown(0).from("backup")
+		s.plans("empty-log-dir? 0")
+		s.fill(0).repair().is("write-topic-id 0/t-0").leaves(segmentFile(0, base, ".log"), "")
+	}
+}
+
+// emptiedAt leaves broker 0 with a log that has no records, as after retention.
+func (s *scene) emptiedAt(base int64) *scene {
+	return s.remove("0/t-0/0*", "0/*-checkpoint").write(segmentFile(0, base, ".log"), "").write("0"+leaderEpochs, "0\n0\n")
 }
 
 func TestFillGivesNothingUpBesideARunningCluster(t *testing.T) {
@@ -65,5 +78,5 @@ func TestStatusListsTheChoicesForAllVanishedPartitions(t *testing.T) {
 	o := kraft(t, "ab").withSecondPartition().remove("0/t-?", "0/*-checkpoint").cleanShutdown(0).plan()
 	step := o.NextFor(o.remedy())
 	repairtest.Equal(t, "partitions", strings.Join(step.About, " "), "t-0 t-1")
-	o.runs(step, byHand).runs(step.More[0], fromBackup).runs(step.More[1], giveUp+" --accept-loss")
+	o.runs(step, byHand).runs(step.More[0], fromBackup+" --fill").runs(step.More[1], giveUp+" --accept-loss")
 }

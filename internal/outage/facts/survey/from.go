@@ -43,16 +43,19 @@ func (g *gathering) addFrom(ctx context.Context, path string) error {
 			return fmt.Errorf("%s: put the segments into a directory with the name of their partition, such as orders-0", t.Path)
 		}
 	}
+	// A directory such as orders-0.ID-delete only counts if --from names it directly.
+	backups := slices.DeleteFunc(slices.Clone(listings), func(listing *logdir.Partition) bool {
+		return listing.ParsedName.Marker != logdir.NoMarker && !logdir.Same(listing.Path, path)
+	})
+	g.backups = append(g.backups, backups...)
+	g.addPartitionsOfOldDisk(backups)
 	// A coordinator's log shows the outcomes of transactions, even if these brokers have no replica of it.
 	used := slices.ContainsFunc(targets, store.HasCoordinatorLog)
-	for _, listing := range listings {
+	for _, listing := range backups {
 		r := g.newReplica(listing, nil) // without a log dir, the copy is a backup
 		// p is the known partition with the same name, cluster id and topic id, or nil.
 		p := g.find(r, listing.LogDir().ClusterID())
-		// A directory such as orders-0.ID-delete only counts if --from names it directly.
-		nameSuffix := listing.ParsedName.Marker
-		setAside := nameSuffix != logdir.NoMarker && !logdir.Same(listing.Path, path)
-		if p == nil || setAside {
+		if p == nil {
 			continue
 		}
 		if listing.Locked() {

@@ -55,10 +55,16 @@ func (q Partition) UncomparedSpare() *decision.Decision {
 // all replicas in that log dir into one.
 func (q Partition) EmptyLogDir(l *rewrite.Log) *decision.Decision {
 	answer := advice.Run("--fill").Paths(l.Replica.LogDir.Path)
-	fill := q.Commands.Apply("if the disk is new, fill it from the other replicas", answer...)
+	source := "the other replicas"
+	situation := fmt.Sprintf("the log dir is empty, but %s may lead: the other replicas then delete their records", l.Replica.Title())
+	if isOnlyReplica := len(q.Seen.Assigned) == 1; isOnlyReplica {
+		source = "the backup"
+		situation = fmt.Sprintf("the log dir is empty, so %s would start without the records that the backup has", l.Replica.Title())
+	}
+	fill := q.Commands.Apply("if the disk is new, fill it from "+source, answer...)
 	return &decision.Decision{
 		Kind: decision.EmptyLogDir, Path: l.Replica.LogDir.Path, RecordsAtStake: l.Target.Restored.Count(), ShortAdvice: "mount the disk, or fill the new one",
-		Situation: fmt.Sprintf("the log dir is empty, but %s may lead: the other replicas then delete their records", l.Replica.Title()),
+		Situation: situation,
 		Choices:   []advice.Step{advice.Do("check that the right disk is mounted"), fill},
 		Advice:    fill.Instruction, AdviceIsLastChoice: true, Recommended: fill, AnswerFlags: answer,
 	}

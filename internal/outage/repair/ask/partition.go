@@ -33,16 +33,18 @@ func (q Partition) PreferChoice(r *survey.Replica) advice.Step {
 }
 
 func (q Partition) fromBackup() advice.Step {
+	fill := fillFlags(q.Seen.Local()...)
 	reason := "if you have a backup, restore the records from it, which loses nothing"
-	flags := advice.Run("--from").With(advice.Placeholder("BACKUP"))
-	if remote := q.remote(); remote.AtStake() != nil || remote.MayMissMarkers() {
+	switch remote := q.remote(); {
+	case remote.AtStake() != nil || remote.MayMissMarkers():
 		reason = download(remote, q.Seen.Name.String())
-		if fill := fillFlags(q.Seen.Local()...); fill != nil {
+		if fill != nil {
 			reason += ". With --fill, you confirm that the disk is new"
-			flags = flags.WithFlags(fill)
 		}
+	case fill != nil:
+		reason = "if the disk is new and you have a backup, restore the records from it"
 	}
-	return q.Commands.Apply(reason, flags...)
+	return q.Commands.Apply(reason, advice.Run("--from").With(advice.Placeholder("BACKUP")).WithFlags(fill)...)
 }
 
 // fillFlags returns --fill for each of these replicas whose log dir no broker has stored a topic in, as on a new disk.

@@ -41,13 +41,13 @@ type Result struct {
 }
 
 // Plan plans the repair of a log dir's files outside its partitions, and corrects the owners of all its files.
-func Plan(d *facts.LogDir, in Inputs) Result {
+func Plan(d *facts.LogDir, in Inputs) (Result, error) {
 	faults := Faults(in.Cluster.Report, d)
 	work := planOwner(d, faults, in)
 	if !in.Cluster.Store.SelectsAllOf(d.Evidence.Listing) {
 		hasError := slices.ContainsFunc(faults, func(f *finding.Finding) bool { return f.Severity == finding.Error })
 		skipsLogStarts := lacksLogStarts(d, in.Partitions)
-		return Result{Work: work, SkipsErrors: hasError || skipsLogStarts, SkipsLogStarts: skipsLogStarts}
+		return Result{Work: work, SkipsErrors: hasError || skipsLogStarts, SkipsLogStarts: skipsLogStarts}, nil
 	}
 	work.Add(planLostLogStarts(d, in.Partitions, in.Manual.Commands))
 	for _, f := range faults {
@@ -57,7 +57,11 @@ func Plan(d *facts.LogDir, in Inputs) Result {
 			continue
 		}
 		if f.Code == finding.LogDirMissing && f.File == d.Path && fillsFor(in.Cluster, d) {
-			if step := acceptNewDisk(d, in); step != nil {
+			step, err := acceptNewDisk(d, in)
+			if err != nil {
+				return Result{}, err
+			}
+			if step != nil {
 				work.Steps = append(work.Steps, step)
 			}
 			continue // with --fill, the operator has decided what becomes of the missing partitions
@@ -73,7 +77,7 @@ func Plan(d *facts.LogDir, in Inputs) Result {
 		adviser.Commands = adviser.Commands.After(work.Steps)
 		work.Ask(decisionFor(d, f, in.Partitions, adviser))
 	}
-	return Result{Work: work}
+	return Result{Work: work}, nil
 }
 
 // Faults returns the problems of a log dir itself, and its unverified findings. Those are reasons not to start the

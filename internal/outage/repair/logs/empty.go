@@ -49,11 +49,22 @@ func emptyCopy(p *survey.Partition) *survey.Replica {
 	return slices.MaxFunc(backups, func(a, b *survey.Replica) int { return cmp.Compare(activeBase(a), activeBase(b)) })
 }
 
+// isOnlyInBackups reports whether every replica has lost its directory, and no file of a broker shows where its log ended.
+func (pl *planner) isOnlyInBackups() bool {
+	cluster := pl.in.Cluster
+	leftTrace := func(r *survey.Replica) bool {
+		return !r.Backup && (r.LogDir == nil || !r.DirectoryMissing() || r.HighestKnownEnd() > 0 || r.LogStart > 0)
+	}
+	dir := pl.seen.Local()[0].LogDir
+	hasAllReplicas := pl.seen.AllSeen() || cluster.MayBeOnlyZooKeeperBroker(dir) && cluster.Fills(dir.Path)
+	return hasAllReplicas && !slices.ContainsFunc(pl.seen.Replicas, leftTrace)
+}
+
 func activeBase(r *survey.Replica) int64 { return r.Segments[len(r.Segments)-1].Base }
 
 // planEmpty creates the missing directories like an empty copy. That copy's log needn't begin at 0, because retention
 // may have deleted all its records.
-func (pl *planner) planEmpty(like *survey.Replica) {
+func (pl *planner) planEmpty(like *survey.Replica, reason string) {
 	missing := pl.partition.Where(func(r *planned.Replica) bool { return r.Seen.LogDir != nil && r.Seen.DirectoryMissing() })
 	for _, r := range missing {
 		if pl.mayBeUnmounted(r.Seen) {
@@ -63,7 +74,7 @@ func (pl *planner) planEmpty(like *survey.Replica) {
 	}
 	for _, r := range missing {
 		step := pl.createEmpty(r, activeBase(like), like.Epochs)
-		step.Text += ": the other replicas have no records either"
+		step.Text += ": " + reason
 	}
 }
 

@@ -95,7 +95,10 @@ func (pl *planner) plan(ctx context.Context) error {
 		pl.work.Await(pl.partition, pl.ask.UncomparedSpare())
 		return nil
 	case pl.seen.WaitsForEmpty() && emptyCopy(pl.seen) != nil:
-		pl.planEmpty(emptyCopy(pl.seen))
+		pl.planEmpty(emptyCopy(pl.seen), "the other replicas have no records either")
+		return nil
+	case pl.isOnlyInBackups() && emptyCopy(pl.seen) != nil && !pl.terms.Remote.NeedsConsent():
+		pl.planEmpty(emptyCopy(pl.seen), "its backup has no records either")
 		return nil
 	case pl.seen.WaitsForEmpty() && !pl.terms.LossAccepted:
 		pl.work.Await(pl.partition, pl.ask.EmptyLeader())

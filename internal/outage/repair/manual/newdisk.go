@@ -127,20 +127,26 @@ func (a Adviser) NewDiskQuestion(dir *facts.LogDir) *advice.Question {
 	}
 }
 
-// giveUpOldDisk returns the choice for a ZooKeeper broker that may have no peers to ask, or the zero Step.
+// giveUpOldDisk returns the choice for a ZooKeeper broker that may have no peers to ask, or the zero Step. Unless the operator has
+// already given a backup, restoring one is its safer alternative.
 func (a Adviser) giveUpOldDisk(dir *facts.LogDir) advice.Step {
-	hasPeers := a.Cluster.Leaders != nil || len(a.Cluster.Remote) > 0 || a.Cluster.Report.BrokerID < 0
-	if hasPeers || dir.Evidence.Broker.Mode != evidence.ZooKeeper {
+	if !a.Cluster.MayBeOnlyZooKeeperBroker(dir) {
 		return advice.Step{}
 	}
-	unread := survey.UnreadCopies{UnknownDisks: dir.Evidence.MayHaveUnknownDisks()}
-	restore := "copy any backup of its partitions into " + dir.Path
+	ifOnlyBroker := suggest.IfOnlyBroker(survey.UnreadCopies{UnknownDisks: dir.Evidence.MayHaveUnknownDisks()})
+	var create string
 	if _, err := a.Cluster.Store.FS().Stat(dir.Path); errors.Is(err, fs.ErrNotExist) {
-		restore = "create " + dir.Path + " for the broker's user, copy any backup of the old partitions into it"
+		create = "create " + dir.Path + " for the broker's user, then "
 	}
-	instruction := suggest.IfOnlyBroker(unread) + ", and the old disk is gone for good, " + restore +
-		", and accept the loss of the rest, which the broker creates again, empty"
-	return a.Commands.Apply(instruction, advice.Run("--fill").Paths(dir.Path).With(advice.AcceptLoss("*")...)...)
+	flags := advice.Run("--fill").Paths(dir.Path).With(advice.AcceptLoss("*")...)
+	restore := ifOnlyBroker + ", and the old disk is gone, " + create + "restore a backup, and give up the rest"
+	if len(a.Cluster.From) > 0 {
+		return a.Commands.Apply(restore, flags...)
+	}
+	giveUp := a.Commands.Apply(ifOnlyBroker+", and neither the old disk nor a backup is left, "+create+
+		"give up the missing partitions, which the broker creates again, empty", flags...)
+	giveUp.Safer = []advice.Step{a.Commands.Apply(restore, advice.Run("--from").With(advice.Placeholder("BACKUP")).With(flags...)...)}
+	return giveUp
 }
 
 // askAboutRemovedDisk gives the choices for a disk that has left log.dirs, and whose partitions no other broker has.
