@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/disk/situation"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -17,23 +19,60 @@ func (a *stateBuilder) findUnexplainedGaps() {
 	if a.partition.ParsedName.IsMetadata() { // it has its own finding
 		return
 	}
-	gaps := a.gapsBeforeLogs()
+	gaps := slices.Concat(a.gapsBeforeLogs(), a.gapBeforeMissingEnd())
 	if gaps == nil || a.logDir.setup.Compaction(a.partition).Policy != PolicyUnknown {
 		return
 	}
-	reported, logStart := a.Missing.Offsets().Plus(a.NotPacked), a.logStart()
 	var doubts []finding.Finding
 	for _, g := range gaps {
-		span := offsets.Span{First: g.first, Last: g.last()}
-		if span.Last >= logStart && !reported.Touches(span) && !a.wasGivenUp(g) {
+		for _, span := range a.unreportedSegments(g) {
 			a.Unexplained.Add(span)
-			doubts = append(doubts, g.doubt())
+			doubts = append(doubts, g.doubt(span))
 		}
 	}
 	if doubts != nil && a.known.Doubts && !a.showsCompaction() {
 		a.Doubtful = a.Unexplained
 		a.Findings = append(a.Findings, doubts...)
 	}
+}
+
+// unreportedSegments returns the parts of a gap that consist of whole segments, and that no other finding names.
+func (a *stateBuilder) unreportedSegments(g gap) (spans offsets.Spans) {
+	whole := offsets.Span{First: g.first, Last: g.last()}
+	reported := a.Missing.Offsets().Plus(a.NotPacked)
+	// In a log dir, the repair of a proven loss deals with the whole gap around it.
+	isPartOfLoss := reported.Touches(whole) && !situation.Of(a.partition).InCopy()
+	if isPartOfLoss || g.after.Log != nil && a.wasGivenUp(g) {
+		return nil
+	}
+	for _, span := range offsets.Union(whole).Minus(reported) {
+		// An index may only prove the loss of 0-120 in the segment 0-131. The next segment begins at the snapshot for 132.
+		if followsLoss := span.First > g.first; followsLoss {
+			snapshot := logcheck.SnapshotFrom(a.partition, span.First)
+			if snapshot == nil {
+				continue
+			}
+			span.First = snapshot.ParsedName.BaseOffset
+		}
+		if span.Last >= max(span.First, a.logStart()) {
+			spans.Add(span)
+		}
+	}
+	return spans
+}
+
+// gapBeforeMissingEnd returns the gap between the newest log and a later segment whose log is lost, if there is one.
+func (a *stateBuilder) gapBeforeMissingEnd() []gap {
+	newest := a.partition.Newest()
+	if newest == nil || len(a.Missing) == 0 || !situation.Of(a.partition).InCopy() {
+		return nil
+	}
+	end := a.SegmentEnds[newest.BaseOffset]
+	i, beginsSegment := a.partition.FindSegment(a.Missing[len(a.Missing)-1].First)
+	if !beginsSegment || a.partition.Segments[i].BaseOffset <= end.NextOffset || len(end.Trailing()) > 0 {
+		return nil
+	}
+	return []gap{{newest, &a.partition.Segments[i], end.NextOffset}}
 }
 
 // gapsBeforeLogs returns the gaps that end where a log begins. It leaves out those next to damage, which has its own finding.
@@ -79,15 +118,23 @@ func (a *stateBuilder) showsCompaction() bool {
 	return slices.ContainsFunc(a.nonEmptyLogs, func(s *logdir.Segment) bool { return a.tracesIn([]*logdir.Segment{s}, 0).any() })
 }
 
-// doubt returns the warning about a gap, which belongs to the log after it.
-func (g gap) doubt() finding.Finding {
-	f := finding.About(finding.OffsetGap, g.after.Log.Subject())
-	if g.after.Log.Size > 0 {
+// doubt returns the warning about a part of a gap.
+func (g gap) doubt(span offsets.Span) finding.Finding {
+	f := finding.About(finding.OffsetGap, g.nearestLog().Subject())
+	if g.after.Log != nil && g.after.Log.Size > 0 {
 		f.Position, f.EndPosition = 0, 0
 	}
 	f.Severity = finding.Warning
-	f.Offset, f.LastOffset = g.first, g.last()
+	f.Offset, f.LastOffset = span.First, span.Last
 	f.Message = fmt.Sprintf("no batch has the offsets %d to %d, and nothing shows that the topic is compacted", f.Offset, f.LastOffset)
 	f.Broker = f.Readers().Name + " skip the gap. Unless compaction has left it, at least one segment is lost"
 	return f
+}
+
+// nearestLog returns the log after a gap, or the one before it if the other is lost.
+func (g gap) nearestLog() *logdir.Entry {
+	if g.after.Log == nil {
+		return g.before.Log
+	}
+	return g.after.Log
 }
