@@ -55,6 +55,7 @@ type run struct {
 	servedInDir   map[string]bool           // the served logs of the directory that is being dumped; nil for a named file
 	namedInUse    namedInUse                // zero unless the dump selects records
 	obsolete      []string                  // deleted or replaced files and directories that were skipped
+	skippedNamed  bool                      // one of them was given as a path
 	tailStarts    map[string]*tailStart     // where the dump of a log begins with Tail, by path
 	loaded        *logdir.Partition         // the current partition with its .swap files in place; nil for other files
 	missing       []finding.Finding         // what is missing beside the logs that were dumped from it
@@ -147,6 +148,7 @@ func (r *run) target(now logdir.Viewed) error {
 	switch t := now.Target; {
 	case r.namedInUse.supersedes(t):
 		r.obsolete = append(r.obsolete, t.Path)
+		r.skippedNamed = true
 		return nil
 	case t.File != nil:
 		r.withLosses(now.View, func() { r.reportError(r.dumpNamedFile(now.View, t.File)) })

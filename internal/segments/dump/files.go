@@ -65,9 +65,9 @@ func isObsolete(v *logdir.View, e *logdir.Entry) bool {
 }
 
 // mentionsObsolete reports whether the user needs noteObsolete. It would only distract from a record that a search has
-// found, or from an error that has left the output empty.
+// found, or from an error that has left the output empty. But a path that the user has given is never skipped in silence.
 func (r *run) mentionsObsolete() bool {
-	if isSearch := r.filtersByContent() || r.OneRecord; isSearch {
+	if isSearch := r.filtersByContent() || r.OneRecord; isSearch && !r.skippedNamed {
 		return r.sink.matches == 0 && !r.sink.failed
 	}
 	return len(r.summaries) > 0 || !r.sink.failed
