@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 	"github.com/kafsck/kafsck/internal/disk/logdir/sniff"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -44,9 +45,28 @@ func stopConversion(f *fault) advice.Step {
 	return step
 }
 
+// conversion returns the finding about a log with converted line endings, or nil. It looks at all errors, because the conversion
+// also damages the other files, whose findings may rank first. Only sanity-check reports the cause, and other commands the damage.
+func (f *fault) conversion() *finding.Finding {
+	isConversion := func(o *finding.Finding) bool { return o.Code == finding.LogTextConverted }
+	if i := slices.IndexFunc(f.peers, isConversion); i >= 0 {
+		return f.peers[i]
+	}
+	if f.partition == nil {
+		return nil
+	}
+	damage := evidence.DamageByFile(f.peers)
+	for _, log := range f.partition.Logs() {
+		if found := evidence.Converted(&log, damage[log.Path]); found != nil {
+			return &found.Finding
+		}
+	}
+	return nil
+}
+
 func healConvertedLogs(f *fault) advice.Step {
 	converted := *f
-	converted.Finding = f.peers[slices.IndexFunc(f.peers, isConversion)]
+	converted.Finding = f.conversion()
 	converted.partition, converted.logDir = partitionAndLogDir(f.store, converted.File)
 	return salvage(&converted, "--heal")
 }

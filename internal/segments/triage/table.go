@@ -132,10 +132,7 @@ func lacksWholeSegments(f *fault) bool {
 
 func needsNewerRelease(f *fault) bool { return slices.ContainsFunc(f.peers, finding.NeedsNewerRelease) }
 
-// hasConvertedLog looks at all errors, because the conversion also damages the other files, whose findings may rank first.
-func hasConvertedLog(f *fault) bool { return slices.ContainsFunc(f.peers, isConversion) }
-
-func isConversion(f *finding.Finding) bool { return f.Code == finding.LogTextConverted }
+func hasConvertedLog(f *fault) bool { return f.conversion() != nil }
 
 // isWritable reports whether the fault is in a partition whose files can be changed.
 func isWritable(f *fault) bool { return f.partition != nil && !f.store.FS().ReadOnly(f.partition.Path) }

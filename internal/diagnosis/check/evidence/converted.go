@@ -39,6 +39,17 @@ func (c *Conversion) Caused(f *finding.Finding) bool {
 // line endings are ruled out as the cause.
 const mostFailures = 3
 
+// DamageByFile returns the errors and warnings that have a position, for [Converted].
+func DamageByFile(findings []*finding.Finding) map[string][]*finding.Finding {
+	damage := map[string][]*finding.Finding{}
+	for _, f := range findings {
+		if f.Severity != finding.Info && f.Position >= 0 {
+			damage[f.File] = append(damage[f.File], f)
+		}
+	}
+	return damage
+}
+
 // Converted returns the conversion that has caused some of the damage in a log, or nil.
 func Converted(log *logdir.Entry, damage []*finding.Finding) *Conversion {
 	if damage == nil {
