@@ -35,6 +35,8 @@ var trials = []struct {
 }{
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},
 	{"decoded", decodeTrial, []string{"kafsck salvage DIR --decode --out-dir OUT"}},
+	{"git", gitTrial, []string{finding.StopGitConversion, finding.CopyOriginalsAgain}},
+	{"healed", healTrial, []string{"kafsck salvage DIR --heal --out-dir OUT"}},
 	{"expired", expiredTrial, []string{"if you need the records, give the .log.deleted files"}},
 	{"truncated", truncatedTrial, []string{"if you need the records, move the .log.deleted files"}},
 	{"renamed", renamedTrial, []string{"if the segment was renamed, give it its name back"}},
@@ -70,7 +72,7 @@ var trials = []struct {
 
 // elsewhere lists steps that need more than the files.
 var elsewhere = []string{
-	"don't start the broker yet", "copy the file again from its source", "mount the right volumes", "before you delete anything, find out which id",
+	"don't start the broker yet", "mount the right volumes", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
 	"check that the right disk", "search the broker's log", "if the file is a copy, such as a test fixture, capture it again",
 	"if that file has no such line, or the broker is running again", "download the objects of that segment again",
