@@ -15,80 +15,97 @@ import (
 // keepsAll is a KRaft topic from which retention deletes nothing.
 var keepsAll = With{KRaft(0), TopicConfig("retention.ms", "-1")}
 
-// The archive was made while the broker ran. A gap is uncertain if it shows the broker at work on those offsets, and
-// doubtful if that is only possible.
-func TestOffsetsThatAnArchiveLacks(t *testing.T) {
-	limit := func(name, value string) Change { return With{KRaft(0), TopicConfig(name, value)} }
-	active := With{Zeros("0.index", 80), Zeros("0.timeindex", 120)}
+// topicWith is a KRaft topic with one setting of its own.
+func topicWith(name, value string) Change { return With{KRaft(0), TopicConfig(name, value)} }
+
+// In an archive of a running broker, a file only proves a lost end if it is older than the copy of the log, because the broker may
+// have appended since. The arguments of Packed are the files that changed during the copy. See describe for the results.
+func TestTheEndOfALogInAnArchive(t *testing.T) {
 	rows{
 		{"the high watermark is older than the log", "ab", With{HighWatermark(3), Packed()}, "lost 2-2"},
-		{"the high watermark is newer", "ab", With{HighWatermark(3), Packed(HighWatermarks)}, ""},
-		{"the topic was created during the copy", "ab", With{HighWatermark(3), Packed("t-0/partition.metadata")}, ""},
-		{"the topic has no id", "ab", With{HighWatermark(3), noTopicID, Packed()}, "lost 2-2"},
-		{"the index of a closed log is longer", "abc", With{Cut(2), noSnapshots, Checkpointed(2), Packed()}, "lost 2-2"},
-		{"the index of an active log is longer", "abc", With{Cut(2), noSnapshots, Checkpointed(2), Zeros("0.timeindex", 120), Packed()}, ""},
-		{"the end of a partition that was deleted meanwhile", "abc", With{Cut(2), HighWatermark(None), Packed()}, "uncertain 2-2"},
-		{"the newest log is missing", "ab|cd", With{keepsAll, Remove("2.log"), Packed(HighWatermarks, RecoveryPoints, "2.*index", "4.snapshot")}, "lost 2-3"},
+		{"the high watermark is newer than the log", "ab", With{HighWatermark(3), Packed(HighWatermarks)}, ""},
+		{"the checkpoint may be of an earlier topic, as this one is new", "ab", With{HighWatermark(3), Packed("t-0/partition.metadata")}, ""},
+		{"without a topic id, nothing suggests a new topic", "ab", With{HighWatermark(3), noTopicID, Packed()}, "lost 2-2"},
+		{"the index of a closed log has a later offset", "abc", With{Cut(2), noSnapshots, Checkpointed(2), Packed()}, "lost 2-2"},
+		{"the index of an active log may be newer than the log", "abc", With{Cut(2), noSnapshots, Checkpointed(2), Zeros("0.timeindex", 120), Packed()}, ""},
+		{"the partition was deleted during the copy", "abc", With{Cut(2), HighWatermark(None), Packed()}, "uncertain 2-2"},
+		{"appends don't explain that the newest log is missing", "ab|cd", With{keepsAll, Remove("2.log"), Packed(HighWatermarks, RecoveryPoints, "2.*index", "4.snapshot")}, "lost 2-3"},
+	}.check(t, findings)
+}
 
-		{"a segment is missing", "ab|cd|ef", With{keepsAll, Remove("2.*"), Packed()}, "lost 2-3"},
-		{"the partition was deleted meanwhile", "ab|cd|ef", With{keepsAll, Remove("2.*"), HighWatermark(None), Packed()}, "uncertain 2-3"},
-		{"no high watermarks show that", "ab|cd|ef", With{keepsAll, Remove("2.*", HighWatermarks), Packed()}, "lost 2-3"},
-		{"the broker has rolled a log after it was read", "abc|d", With{keepsAll, Cut(2), active, Packed("3.snapshot")}, "uncertain 2-2"},
-		{"it had rolled that log before", "abc|d", With{limit("retention.bytes", "0"), Cut(2), Packed()}, "lost 2-2"},
-		{"retention empties no log", "a|bc|d", With{limit("retention.bytes", "0"), Empty("1.log", "1.*index"), Packed()}, "lost 1-2"},
+// The broker may have removed a segment while the archive was made. A gap is "uncertain" if the archive shows the broker at work on
+// those offsets, "doubtful" if that is only possible, and otherwise "lost".
+func TestOffsetsThatAnArchiveLacks(t *testing.T) {
+	active := With{Zeros("0.index", 80), Zeros("0.timeindex", 120)} // the indexes are still preallocated
+	rows{
+		{"nothing explains the missing segment", "ab|cd|ef", With{keepsAll, Remove("2.*"), Packed()}, "lost 2-3"},
+		{"the high watermarks show that the partition was deleted meanwhile", "ab|cd|ef", With{keepsAll, Remove("2.*"), HighWatermark(None), Packed()}, "uncertain 2-3"},
+		{"without that checkpoint, nothing shows a deletion", "ab|cd|ef", With{keepsAll, Remove("2.*", HighWatermarks), Packed()}, "lost 2-3"},
+		{"the broker has appended to a log and rolled it after it was read", "abc|d", With{keepsAll, Cut(2), active, Packed("3.snapshot")}, "uncertain 2-2"},
+		{"the short log was closed before the copy, and retention cuts no log", "abc|d", With{topicWith("retention.bytes", "0"), Cut(2), Packed()}, "lost 2-2"},
+		{"retention empties no log", "a|bc|d", With{topicWith("retention.bytes", "0"), Empty("1.log", "1.*index"), Packed()}, "lost 1-2"},
 
-		{"the cleaner may have merged it", "ab|cd|<ef", With{Remove("2.log"), Packed()}, "doubtful 2-3"},
-		{"the cleaner has finished a pass", "ab|cd|<ef", With{Remove("2.log"), Packed(CleanerOffsets)}, "uncertain 2-3"},
+		// The cleaner replaces segments, and gives the result the name of the first one.
+		{"the cleaner may have merged the segment into the previous one", "ab|cd|<ef", With{Remove("2.log"), Packed()}, "doubtful 2-3"},
+		{"the cleaner has finished a pass during the copy", "ab|cd|<ef", With{Remove("2.log"), Packed(CleanerOffsets)}, "uncertain 2-3"},
 		{"the cleaner has left its output", "ab|cd|<ef", With{Remove("2.log"), Write("0.log.cleaned", ""), Packed()}, "uncertain 2-3"},
 		{"the cleaner has left an old index", "ab|cd|<ef", With{Remove("2.log"), Write("0.index.deleted", ""), Packed()}, "uncertain 2-3"},
 		{"the cleaner may be in its first pass", "ab|cd|ef", With{KRaft(0), compacted, Remove("2.log"), Packed()}, "doubtful 2-3"},
 		{"the cleaner has no checkpoint yet", "ab|cd|ef", With{KRaft(0), compacted, Remove("2.log", CleanerOffsets), Packed()}, "doubtful 2-3"},
-		{"the cleaner may have replaced a log", "abc|<d", With{Cut(2), Packed()}, "doubtful 2-2"},
-		{"the cleaner keeps the oldest log", "ab|<cd", With{KRaft(0), compacted, Remove("0.log"), Packed()}, "lost 0-1"},
-
-		{"the oldest log had expired", "ab|cd", With{limit("retention.ms", "1000"), Remove("0.log"), Packed()}, "uncertain 0-1"},
-		{"a later log had expired", "ab|cd|e", With{limit("retention.ms", "1000"), Remove("2.log"), Packed()}, "doubtful 2-3"},
-		{"the oldest log of a compacted topic had expired", "ab|<cd", With{limit("retention.ms", "1000"), TopicConfig("cleanup.policy", "compact,delete"), Remove("0.log"), Packed()}, "uncertain 0-1"},
-		{"it was younger than the limit", "ab|cd", With{limit("retention.ms", "86400000"), Remove("0.log"), Packed()}, "lost 0-1"},
-		{"no time index shows its age", "ab|cd", With{limit("retention.ms", "86400000"), Remove("0.log", "0.timeindex"), Packed()}, "doubtful 0-1"},
-		{"the rest has the limit's size", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", "1146"), Remove("0.log"), Packed()}, "uncertain 0-1"},
-		{"the rest is smaller", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", "1147"), Remove("0.log"), Packed()}, "lost 0-1"},
-		{"the broker has moved the epoch past it", "ab|cd", With{keepsAll, Remove("0.log"), Epochs(2), Packed()}, "uncertain 0-1"},
-		{"the broker has moved the epoch to it", "~bc|d", With{keepsAll, Remove("1.log"), Packed()}, "doubtful 1-2"},
-		{"the partition has no leader epochs", "ab|cd", With{keepsAll, Remove("0.log"), noEpochs, Packed()}, "lost 0-1"},
-		{"the first offset of the newest log is missing", "ab|c", With{limit("retention.bytes", "0"), Empty("2.log", "2.*index"), Packed()}, "lost 2-2"},
-		{"the topic keeps no bytes", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
-		{"the topic keeps no time", "ab|cd", With{limit("retention.ms", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
-		{"the cleaner leaves at least one log", "ab|<cd", With{KRaft(0), compacted, Remove("t-0/*.log"), Packed()}, "lost 0-3"},
-		{"retention tears no batch", "abc|d", With{limit("retention.bytes", "0"), Tear(2), Empty("0.*index"), Remove("3.snapshot"), Packed()}, ""},
-		{"the broker was deleting another segment", "a|bc|d", With{keepsAll, Suffix(".deleted", "0.*"), Remove("1.log"), Packed()}, "uncertain 1-2"},
-		{"a log is left between the two", "a|b|cd|e", With{keepsAll, Suffix(".deleted", "0.*"), Epochs(1), Remove("2.log"), Packed()}, "doubtful 2-3"},
-		{"the topic's settings are unknown", "ab|cd", With{Remove("0.log"), Packed()}, "doubtful 0-1"},
-		{"the default was just due", "ab|cd", With{KRaft(0), Remove("0.log"), After(7 * day), Packed()}, "doubtful 0-1"},
-		{"only the epoch shows the first segment", "ab|cd", With{keepsAll, firstIsGone, Packed()}, "doubtful 0-1"},
-		{"retention was due to delete that segment", "ab|cd", With{limit("retention.ms", "1000"), firstIsGone, Packed()}, ""},
+		{"the cleaner may have replaced a log by a shorter one", "abc|<d", With{Cut(2), Packed()}, "doubtful 2-2"},
+		{"the cleaner never removes the oldest log", "ab|<cd", With{KRaft(0), compacted, Remove("0.log"), Packed()}, "lost 0-1"},
 	}.check(t, findings)
 }
 
-// bsdtar skips the remaining directories if one has vanished.
+// Retention may have deleted a segment while the archive was made. The gap is "uncertain" if a known limit or the broker's files show
+// that, "doubtful" if it is only possible, and "lost" if retention can't explain it. The records are an hour old.
+func TestOffsetsThatRetentionMayHaveRemovedFromAnArchive(t *testing.T) {
+	rows{
+		{"the oldest log had expired", "ab|cd", With{topicWith("retention.ms", "1000"), Remove("0.log"), Packed()}, "uncertain 0-1"},
+		{"an expired log is missing, but retention would have begun with the oldest", "ab|cd|e", With{topicWith("retention.ms", "1000"), Remove("2.log"), Packed()}, "doubtful 2-3"},
+		{"the oldest log of a compacted topic had expired", "ab|<cd", With{topicWith("retention.ms", "1000"), TopicConfig("cleanup.policy", "compact,delete"), Remove("0.log"), Packed()}, "uncertain 0-1"},
+		{"the missing log was younger than retention.ms", "ab|cd", With{topicWith("retention.ms", "86400000"), Remove("0.log"), Packed()}, "lost 0-1"},
+		{"no time index shows the age of the missing log", "ab|cd", With{topicWith("retention.ms", "86400000"), Remove("0.log", "0.timeindex"), Packed()}, "doubtful 0-1"},
+		{"the remaining log reaches retention.bytes", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", sizeOfTwoBatches), Remove("0.log"), Packed()}, "uncertain 0-1"},
+		{"the remaining log is below retention.bytes", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", moreThanTwoBatches), Remove("0.log"), Packed()}, "lost 0-1"},
+		{"the broker has moved the first epoch past the missing log", "ab|cd", With{keepsAll, Remove("0.log"), Epochs(2), Packed()}, "uncertain 0-1"},
+		{"the broker has deleted earlier records, so an unseen limit may apply", "~bc|d", With{keepsAll, Remove("1.log"), Packed()}, "doubtful 1-2"},
+		{"without leader epochs, nothing shows a deletion by the broker", "ab|cd", With{keepsAll, Remove("0.log"), noEpochs, Packed()}, "lost 0-1"},
+		{"retention doesn't explain an emptied newest log", "ab|c", With{topicWith("retention.bytes", "0"), Empty("2.log", "2.*index"), Packed()}, "lost 2-2"},
+		{"retention.bytes is 0", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
+		{"retention.ms is 0", "ab|cd", With{topicWith("retention.ms", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
+		{"all logs are gone, but the cleaner leaves at least one", "ab|<cd", With{KRaft(0), compacted, Remove("t-0/*.log"), Packed()}, "lost 0-3"},
+		{"a torn batch is damage with a finding of its own, and no gap", "abc|d", With{topicWith("retention.bytes", "0"), Tear(2), Empty("0.*index"), Remove("3.snapshot"), Packed()}, ""},
+		{"the broker was deleting the previous segment", "a|bc|d", With{keepsAll, Suffix(".deleted", "0.*"), Remove("1.log"), Packed()}, "uncertain 1-2"},
+		{"the broker was deleting a segment, but a log is left before the gap", "a|b|cd|e", With{keepsAll, Suffix(".deleted", "0.*"), Epochs(1), Remove("2.log"), Packed()}, "doubtful 2-3"},
+		{"the topic's settings are unknown", "ab|cd", With{Remove("0.log"), Packed()}, "doubtful 0-1"},
+		{"the default retention was just due", "ab|cd", With{KRaft(0), Remove("0.log"), After(7 * day), Packed()}, "doubtful 0-1"},
+		{"only the first epoch shows the missing segment", "ab|cd", With{keepsAll, firstIsGone, Packed()}, "doubtful 0-1"},
+		{"only the first epoch shows the missing segment, which had expired", "ab|cd", With{topicWith("retention.ms", "1000"), firstIsGone, Packed()}, ""},
+	}.check(t, findings)
+}
+
+// bsdtar skips the files of the remaining directories if one has vanished, which only happens beside a running broker. The result is
+// whether that may explain an empty partition directory.
 func TestArchiverMayHaveSkipped(t *testing.T) {
 	rows{
 		{"an empty directory in an archive", "a", With{Remove("t-0/*"), Packed()}, "true"},
 		{"the directory has files", "a", With{Packed()}, "false"},
 		{"the broker was shut down", "a", With{Remove("t-0/*"), Stopped, Packed()}, "false"},
-		{"it is on the broker's disk", "a", With{Remove("t-0/*")}, "false"},
+		{"the empty directory isn't in an archive", "a", With{Remove("t-0/*")}, "false"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		return fmt.Sprint(evidence.ArchiverMayHaveSkipped(firstPartition(c, d)))
 	})
 }
 
-// An error about a file becomes a note if appends explain it, and a warning if retention or the cleaner may.
+// In an archive of a running broker, an error about a segment's file becomes a note if appends explain it, and a warning if retention
+// or the cleaner may. Each row makes up an error about a file and an offset (-1 for none) of the log "ab|cd", and expects a severity.
 func TestFindingsThatPackingExplains(t *testing.T) {
 	entries := func(all ...batchtest.IndexEntry) Change {
 		return Write("0.index", batchtest.AppendIndex(nil, 0, all...))
 	}
 	type entry = batchtest.IndexEntry
-	active := With{Zeros("2.index", 80), Zeros("2.timeindex", 120)}
+	active := With{Zeros("2.index", 80), Zeros("2.timeindex", 120)} // the indexes are still preallocated
 	aborted := func(version int16, marker int64) Change {
 		return Append("0.txnindex", batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{Version: version, ProducerID: 5, LastOffset: marker}))
 	}
@@ -100,31 +117,35 @@ func TestFindingsThatPackingExplains(t *testing.T) {
 		changes With
 		want    finding.Severity
 	}{
+		// Appends explain a torn end of the active log, and indexes that are behind or ahead of it.
 		{"a torn active log", finding.LogTornTail, "2.log", 4, With{Packed()}, finding.Info},
 		{"a torn closed log", finding.LogTornTail, "0.log", 2, With{Packed()}, finding.Error},
 		{"a torn log outside an archive", finding.LogTornTail, "2.log", 4, nil, finding.Error},
 		{"a wrong checksum", finding.BatchCRCMismatch, "2.log", 3, With{Packed("2.log")}, finding.Error},
 		{"an index lacks entries of a growing log", finding.IndexEntriesMissing, "2.index", 3, With{Packed("2.log")}, finding.Info},
 		{"an index lacks entries of an idle log", finding.IndexEntriesMissing, "2.index", 3, With{Packed()}, finding.Error},
-		{"an active index is past the log", finding.IndexBeyondLog, "2.index", 4, With{active, Packed()}, finding.Info},
-		{"that entry has an offset of the log", finding.IndexBeyondLog, "2.index", 3, With{active, Packed()}, finding.Error},
-		{"that index was closed before", finding.IndexBeyondLog, "2.index", 4, With{Packed()}, finding.Error},
-		{"that index is malformed", finding.IndexBeyondLog, "2.index", 4, With{active, Append("2.index", "x"), Packed()}, finding.Error},
+		{"an active index has an entry past the log", finding.IndexBeyondLog, "2.index", 4, With{active, Packed()}, finding.Info},
+		{"the entry has an offset that the log already had", finding.IndexBeyondLog, "2.index", 3, With{active, Packed()}, finding.Error},
+		{"the index was closed before the copy", finding.IndexBeyondLog, "2.index", 4, With{Packed()}, finding.Error},
+		{"the index is malformed", finding.IndexBeyondLog, "2.index", 4, With{active, Append("2.index", "x"), Packed()}, finding.Error},
 		{"a wrong entry of an active index", finding.IndexOffsetMismatch, "2.index", 4, With{active, Packed()}, finding.Error},
 		{"a file that is no part of a segment", finding.CheckpointMalformed, "t-0/leader-epoch-checkpoint", -1, With{Packed()}, finding.Error},
 		{"a snapshot", finding.SnapshotVersion, "2.snapshot", -1, With{Packed()}, finding.Error},
-		{"a segment that isn't listed", finding.LogTornTail, "1.log", -1, With{Packed()}, finding.Error},
+		{"a segment that the archive doesn't have", finding.LogTornTail, "1.log", -1, With{Packed()}, finding.Error},
 
+		// Retention and the cleaner may remove files, and the cleaner may mix the files of an old and a new segment.
 		{"retention may have deleted an index", finding.IndexMissing, "0.index", -1, With{KRaft(0), TopicConfig("retention.ms", "1000"), Remove("0.index"), Packed()}, finding.Warning},
 		{"the topic keeps everything", finding.IndexMissing, "0.index", -1, With{keepsAll, Remove("0.index"), Packed()}, finding.Error},
 		{"the cleaner may have been replacing the oldest index", finding.IndexMissing, "0.index", -1, With{keepsAll, CleanedTo(2), Remove("0.index"), Packed()}, finding.Warning},
 		{"the partition was being deleted", finding.IndexMissing, "0.index", -1, With{keepsAll, Remove("0.index"), Suffix(Deleting, "t-0"), Packed()}, finding.Warning},
 		{"retention may have deleted a log", finding.FileOrphan, "0.index", -1, With{Remove("0.log"), Packed()}, finding.Warning},
 		{"the cleaner may have replaced the log", finding.IndexOffsetMismatch, "0.index", 1, With{CleanedTo(2), Packed()}, finding.Warning},
-		{"no cleaner works on it", finding.IndexOffsetMismatch, "0.index", 1, With{Packed()}, finding.Error},
+		{"the topic isn't compacted", finding.IndexOffsetMismatch, "0.index", 1, With{Packed()}, finding.Error},
 		{"the files of a compacted log outside an archive", finding.IndexOffsetMismatch, "0.index", 1, With{CleanedTo(2)}, finding.Error},
 		{"the cleaner may have merged two logs", finding.OffsetOverlapsNextSegment, "0.log", 2, With{CleanedTo(2), Packed()}, finding.Warning},
 		{"the cleaner writes no damaged batch", finding.BatchCRCMismatch, "0.log", 1, With{CleanedTo(2), Packed()}, finding.Error},
+
+		// An index of the replaced log must still be one that a broker can have written.
 		{"no broker writes falling offsets", finding.IndexOffsetMismatch, "0.index", 1, With{CleanedTo(2), entries(entry{Offset: 2, Position: 8}, entry{Offset: 1, Position: 9}), Packed()}, finding.Error},
 		{"no broker writes falling positions", finding.IndexOffsetMismatch, "0.index", 1, With{CleanedTo(2), entries(entry{Offset: 1, Position: 9}, entry{Offset: 2, Position: 8}), Packed()}, finding.Error},
 		{"no broker repeats an entry", finding.IndexOffsetMismatch, "0.index", 1, With{CleanedTo(2), entries(entry{Offset: 1, Position: 9}, entry{Offset: 1, Position: 9}), Packed()}, finding.Error},
@@ -132,14 +153,16 @@ func TestFindingsThatPackingExplains(t *testing.T) {
 		{"a .txnindex of another version", finding.TxnIndexMismatch, "0.txnindex", 1, With{CleanedTo(2), aborted(1, 1), aborted(0, 2), Packed()}, finding.Error},
 		{"no broker lists markers out of order", finding.TxnIndexMismatch, "0.txnindex", 1, With{CleanedTo(2), aborted(0, 2), aborted(0, 1), Packed()}, finding.Error},
 		{"a .timeindex of the replaced log", finding.TimeIndexOffsetOutOfRange, "0.timeindex", 1, With{CleanedTo(2), Packed()}, finding.Warning},
-		{"the log is gone too", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), Remove("2.log"), Packed()}, finding.Warning},
+		{"the cleaner may have removed the log of that index", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), Remove("2.log"), Packed()}, finding.Warning},
 
-		{"the newest segment was rolled and cleaned", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Packed("2.*index")}, finding.Warning},
-		{"no later record shows that roll", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), Packed("2.*index")}, finding.Error},
-		{"its indexes aren't trimmed", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), active, Packed("2.*index")}, finding.Error},
-		{"only its time index is trimmed", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Zeros("2.index", 80), Packed("2.*index")}, finding.Warning},
-		{"only its offset index is trimmed", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Zeros("2.timeindex", 120), Packed("2.*index")}, finding.Warning},
-		{"it was closed before the copy", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Packed()}, finding.Error},
+		// The cleaner only replaces closed segments. The newest one was rolled during the copy if one of its indexes was trimmed
+		// then, and the high watermark is past its end.
+		{"the newest segment was rolled during the copy", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Packed("2.*index")}, finding.Warning},
+		{"the high watermark isn't past the newest segment", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), Packed("2.*index")}, finding.Error},
+		{"neither index is trimmed", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), active, Packed("2.*index")}, finding.Error},
+		{"only the time index is trimmed", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Zeros("2.index", 80), Packed("2.*index")}, finding.Warning},
+		{"only the offset index is trimmed", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Zeros("2.timeindex", 120), Packed("2.*index")}, finding.Warning},
+		{"the indexes were trimmed before the copy", finding.IndexOffsetMismatch, "2.index", 3, With{CleanedTo(2), HighWatermark(5), Packed()}, finding.Error},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := Changed(t, "ab|cd", row.changes)
@@ -154,12 +177,13 @@ func TestFindingsThatPackingExplains(t *testing.T) {
 	}
 }
 
-// A node only deletes the segments of its metadata log that a snapshot covers. The archive has 0.index without its log.
+// A node only deletes the segments of its metadata log that a snapshot covers. The archive has 0.index without its log, and the
+// result is the severity of that finding.
 func TestAMetadataSegmentThatAnArchiveLacks(t *testing.T) {
 	metadata := With{Formatted, Remove("0.log"), Rename("t-0", MetadataDir), Checkpointed(None)}
 	rows{
-		{"a snapshot covers it", "ab|cd", With{metadata, MetadataSnapshot(2, nil), Packed()}, "warning"},
-		{"the only snapshot is from the format", "ab|cd", With{metadata, MetadataSnapshot(0, nil), Packed()}, "error"},
+		{"a snapshot covers the segment", "ab|cd", With{metadata, MetadataSnapshot(2, nil), Packed()}, "warning"},
+		{"the only snapshot is the one at offset 0", "ab|cd", With{metadata, MetadataSnapshot(0, nil), Packed()}, "error"},
 		{"there is no snapshot", "ab|cd", With{metadata, Packed()}, "error"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		p := open(c, d.Listing.Partitions[0])

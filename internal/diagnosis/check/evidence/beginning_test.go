@@ -18,91 +18,119 @@ import (
 
 const day = 24 * time.Hour
 
+// Values of retention.bytes. A drawn batch has 573 bytes.
+const (
+	sizeOfTwoBatches   = "1146"
+	moreThanTwoBatches = "1147"
+)
+
 var (
 	firstIsGone = Remove("0.*")
 	// usesTiering shows that some topic of the broker is tiered.
 	usesTiering = Mkdir("remote-log-index-cache")
 )
 
-// A broker that deletes its oldest segments moves the first leader epoch too.
+// A broker that deletes its oldest segments moves the first leader epoch too. So if a log begins after that epoch, somebody else has
+// deleted the offsets in between. See describe for the results.
 func TestALogThatBeginsAfterItsEpoch(t *testing.T) {
-	both := TopicConfig("cleanup.policy", "compact,delete")
 	rows{
 		{"the broker has moved the epoch", "~~cd", nil, ""},
 		{"somebody has deleted a segment", "ab|cd", With{firstIsGone}, "lost 0-1"},
-		{"the log has no epochs", "ab|cd", With{firstIsGone, noEpochs}, ""},
-		{"the log has no snapshots", "ab|cd", With{firstIsGone, noSnapshots}, "lost 0-1"},
-		{"without epochs, its indexes prove it", "ab|cd", With{Remove("0.log"), noEpochs}, "lost 0-1"},
+		{"without epochs, nothing shows the deleted segment", "ab|cd", With{firstIsGone, noEpochs}, ""},
+		{"the proof needs no producer snapshot", "ab|cd", With{firstIsGone, noSnapshots}, "lost 0-1"},
+		{"without epochs, leftover indexes prove the loss", "ab|cd", With{Remove("0.log"), noEpochs}, "lost 0-1"},
 		{"the epoch extends what indexes prove", "a|bc|d", With{firstIsGone, Remove("1.log")}, "lost 0-2"},
-		{"retention explains what they don't prove", "a|bc|d", With{firstIsGone, Remove("1.log"), After(8 * day)}, "lost 1-2"},
-		{"the log start is in it", "ab|cd", With{firstIsGone, LogStart(1)}, "lost 1-1"},
-		{"the log start is past it", "ab|cd", With{firstIsGone, LogStart(2)}, ""},
-		{"a copy of a partition", "ab|cd", With{firstIsGone, Copied}, "uncertain 0-1"},
+		{"retention excuses only the segment that has left no indexes", "a|bc|d", With{firstIsGone, Remove("1.log"), After(8 * day)}, "lost 1-2"},
+		{"only the offsets from the log start on are lost", "ab|cd", With{firstIsGone, LogStart(1)}, "lost 1-1"},
+		{"the log start is past the deleted segment", "ab|cd", With{firstIsGone, LogStart(2)}, ""},
+		{"a partition outside a log dir may be a partial copy", "ab|cd", With{firstIsGone, Copied}, "uncertain 0-1"},
+	}.check(t, findings)
+}
 
-		{"the broker was deleting it", "ab|cd", With{Suffix(".deleted", "0.*")}, ""},
-		{"the broker was deleting only a part", "a|b|cd", With{Suffix(".deleted", "0.*"), Remove("1.*")}, "lost 1-1"},
-		{"only its indexes were being deleted", "ab|cd", With{Remove("0.log"), Suffix(".deleted", "0.*")}, "lost 0-1"},
+// Retention renames a log to .deleted before the broker moves the epoch. Such a leftover excuses the offsets up to its own end.
+func TestALateBeginningWithLeftoversOfRetention(t *testing.T) {
+	both := TopicConfig("cleanup.policy", "compact,delete")
+	rows{
+		{"the broker was deleting the first segment", "ab|cd", With{Suffix(".deleted", "0.*")}, ""},
+		{"the leftover doesn't excuse the segment after it", "a|b|cd", With{Suffix(".deleted", "0.*"), Remove("1.*")}, "lost 1-1"},
+		{"leftover indexes without their log are no excuse", "ab|cd", With{Remove("0.log"), Suffix(".deleted", "0.*")}, "lost 0-1"},
 		{"the leftover has another suffix", "ab|cd", With{KRaft(0), both, Suffix(".cleaned", "0.*")}, "lost 0-1"},
 		{"the leftover is of the first remaining log", "ab|cd|e", With{firstIsGone, Copy("2.log", "2.log.deleted")}, "lost 0-1"},
-		{"no retention applies to the topic", "ab|cd", With{KRaft(0), compacted, Suffix(".deleted", "0.*")}, "lost 0-1"},
+		{"retention doesn't apply to a topic that is only compacted", "ab|cd", With{KRaft(0), compacted, Suffix(".deleted", "0.*")}, "lost 0-1"},
 		{"the cleaner had shortened the deleted log", "a.|<cd", With{KRaft(0), both, Suffix(".deleted", "0.*")}, ""},
-		{"the cleaner had merged it into a lost one", "a|b|<cd", With{KRaft(0), both, firstIsGone, Suffix(".deleted", "1.*")}, "lost 0-1"},
-		{"retention had removed an earlier one", "a|b|cd", With{firstIsGone, Suffix(".deleted", "1.*")}, ""},
+		{"the leftover may be from the cleaner, which merged it into the lost segment", "a|b|<cd", With{KRaft(0), both, firstIsGone, Suffix(".deleted", "1.*")}, "lost 0-1"},
+		{"without compaction, the leftover excuses earlier segments too", "a|b|cd", With{firstIsGone, Suffix(".deleted", "1.*")}, ""},
+	}.check(t, findings)
+}
 
+// A late beginning is only uncertain if the broker of another replica has deleted the same offsets on purpose.
+func TestALateBeginningBesideAnotherReplica(t *testing.T) {
+	rows{
 		{"another broker has moved its log start", "ab|cd", With{firstIsGone, Broker(1, "ab|cd", LogStart(2))}, "uncertain 0-1"},
 		{"another broker has deleted the segment", "ab|cd", With{firstIsGone, Broker(1, "~~cd")}, "uncertain 0-1"},
 		{"another broker has deleted less", "ab|cd", With{firstIsGone, Broker(1, "~bcd")}, "lost 0-1"},
-		{"another broker has lost it too", "ab|cd", With{firstIsGone, Broker(1, "ab|cd", firstIsGone, noEpochs)}, "lost 0-1"},
+		{"another broker lacks the segment, but shows no deletion of its own", "ab|cd", With{firstIsGone, Broker(1, "ab|cd", firstIsGone, noEpochs)}, "lost 0-1"},
+	}.check(t, findings)
+}
 
+// A tiered log begins late, because its broker deletes local segments without moving the epoch. The gap has no finding if the topic
+// is known to be tiered. It is uncertain or doubtful if there are only signs of tiering, and lost if tiering is ruled out.
+func TestALateBeginningThatTieringMayExplain(t *testing.T) {
+	rows{
 		{"only a tiered log is listed with the start 0", "ab|cd", With{firstIsGone, LogStart(0)}, "uncertain 0-1"},
-		{"Confluent has tiered it", "ab|cd", With{firstIsGone, Write("0.tierstate", "")}, ""},
+		{"Confluent Platform has tiered the partition", "ab|cd", With{firstIsGone, Write("0.tierstate", "")}, ""},
 		{"the broker has a cache of remote indexes", "ab|cd", With{firstIsGone, LogStart(1), usesTiering}, "doubtful 1-1"},
-		{"that cache and the start 0 show that it is tiered", "ab|cd", With{firstIsGone, LogStart(0), usesTiering}, ""},
+		{"that cache and the log start 0 show that the topic is tiered", "ab|cd", With{firstIsGone, LogStart(0), usesTiering}, ""},
 		{"the broker has a list of uploads", "ab|cd", With{firstIsGone, LogStart(1), Disk("b", Copy("../0/meta.properties", "meta.properties"), Has("__remote_log_metadata-0", ""))}, "doubtful 1-1"},
 		{"the broker is configured for tiering", "ab|cd", With{firstIsGone, LogStart(1), Config(withZooKeeper+" remote.log.storage.system.enable=true", "0")}, "doubtful 1-1"},
 		{"a disk that wasn't given may show tiering", "ab|cd", With{firstIsGone, LogStart(1), Formatted}, "doubtful 1-1"},
 		{"the configuration rules tiering out", "ab|cd", With{firstIsGone, LogStart(1), Formatted, Config(onlyBroker, "0")}, "lost 1-1"},
 		{"Kafka doesn't tier a compacted topic", "ab|<cd", With{firstIsGone, LogStart(1), Formatted}, "lost 1-1"},
-		{"the metadata shows that it is tiered", "ab|cd", With{firstIsGone, KRaft(0), TopicConfig("remote.storage.enable", "true")}, ""},
+		{"the metadata shows that the topic is tiered", "ab|cd", With{firstIsGone, KRaft(0), TopicConfig("remote.storage.enable", "true")}, ""},
 	}.check(t, findings)
 }
 
-// A batch has 573 bytes, and is a second younger than the one before it.
+// A late beginning is "uncertain" if retention was due by the topic's settings, "doubtful" if those settings or the age of the records
+// are unknown, and otherwise "lost". The default is 7 days, and each batch is a second younger than the one before it.
 func TestRetentionMayHaveDeletedTheBeginning(t *testing.T) {
 	limit := func(name, value string) Change { return With{KRaft(0), TopicConfig(name, value), firstIsGone} }
+	// laterRoll replaces the newest segment by one that begins so long after the segment 3.
 	laterRoll := func(after time.Duration) Change {
 		return With{Write("4.log", batchtest.NewBatch(4, TimeOf(3).Add(after).UnixMilli(), batchtest.KV("k", "v")).Encode()), Empty("4.*index")}
 	}
 	rows{
-		{"the default is due", "ab|cd", With{firstIsGone, After(8 * day)}, "doubtful 0-1"},
+		{"the default is due, but the topic's settings are unknown", "ab|cd", With{firstIsGone, After(8 * day)}, "doubtful 0-1"},
 		{"the topic doesn't override the default", "ab|cd", With{KRaft(0), firstIsGone, After(8 * day)}, "uncertain 0-1"},
-		{"the topic's age is just reached", "ab|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "lost 0-1"},
-		{"the topic's age is exceeded", "ab|cd", With{limit("retention.ms", "999"), After(3 * time.Second)}, "uncertain 0-1"},
-		{"the topic keeps nothing", "ab|cd", With{limit("retention.ms", "0")}, "uncertain 0-1"},
+		{"the age only equals retention.ms", "ab|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "lost 0-1"},
+		{"the age exceeds retention.ms", "ab|cd", With{limit("retention.ms", "999"), After(3 * time.Second)}, "uncertain 0-1"},
+		{"retention.ms is 0", "ab|cd", With{limit("retention.ms", "0")}, "uncertain 0-1"},
 		{"the topic keeps everything", "ab|cd", With{limit("retention.ms", "-1"), After(8 * day)}, "lost 0-1"},
 		{"the topic is only compacted", "ab|cd", With{limit("retention.bytes", "1"), compacted, After(8 * day)}, "lost 0-1"},
-		{"the rest has the topic's size", "ab|cd", With{limit("retention.bytes", "1146")}, "uncertain 0-1"},
-		{"the rest is smaller", "ab|cd", With{limit("retention.bytes", "1147")}, "lost 0-1"},
-		{"the topic keeps no bytes", "ab|cd", With{limit("retention.bytes", "0")}, "uncertain 0-1"},
-		{"retention leaves no such name", "ab|cd", With{Suffix(".bak", "0.log"), Remove("0.*index"), After(8 * day)}, "lost 0-1"},
+		{"the remaining log reaches retention.bytes", "ab|cd", With{limit("retention.bytes", sizeOfTwoBatches)}, "uncertain 0-1"},
+		{"the remaining log is below retention.bytes", "ab|cd", With{limit("retention.bytes", moreThanTwoBatches)}, "lost 0-1"},
+		{"retention.bytes is 0", "ab|cd", With{limit("retention.bytes", "0")}, "uncertain 0-1"},
+		{"retention renames no log to .bak", "ab|cd", With{Suffix(".bak", "0.log"), Remove("0.*index"), After(8 * day)}, "lost 0-1"},
 
+		// The age comes from a producer snapshot that has the last lost offset, or else from the first remaining batch.
 		{"a snapshot dates the last lost record", "a*|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "uncertain 0-1"},
-		{"it dates an earlier record", "*b|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "lost 0-1"},
-		{"it dates a marker", "A+|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "uncertain 0-1"},
+		{"the snapshot only dates an earlier record, so the next batch decides", "*b|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "lost 0-1"},
+		{"the snapshot dates a marker at the last lost offset", "A+|cd", With{limit("retention.ms", "1000"), After(3 * time.Second)}, "uncertain 0-1"},
 		{"nothing dates the records", "ab|", With{firstIsGone}, "doubtful 0-1"},
-		{"nothing dates them, but they never expire", "ab|", With{limit("retention.ms", "-1")}, "lost 0-1"},
-		{"only the snapshot dates them", "a*|", With{firstIsGone}, "lost 0-1"},
-		{"damage hides their age", "ab|", With{firstIsGone, Zeros("2.log", 100)}, "lost 0-1"},
-		{"the producer has sent no timestamps", "ab|c", With{firstIsGone, recordWithoutTime(2), noIndexes}, "lost 0-1"},
+		{"nothing dates the records, but the topic keeps everything", "ab|", With{limit("retention.ms", "-1")}, "lost 0-1"},
+		{"only the snapshot dates the records, which hadn't expired", "a*|", With{firstIsGone}, "lost 0-1"},
+		{"a damaged first log is no excuse for an unknown age", "ab|", With{firstIsGone, Zeros("2.log", 100)}, "lost 0-1"},
+		{"records without timestamps are no excuse for an unknown age", "ab|c", With{firstIsGone, recordWithoutTime(2), noIndexes}, "lost 0-1"},
 
+		// A closed segment that has outlived the assumed default by more than an hour shows that the real retention is longer.
 		{"a segment has outlived the default", "ab|c|d|e", With{firstIsGone, laterRoll(8 * day), After(9 * day)}, "lost 0-1"},
-		{"it has done so by only an hour", "ab|c|d|e", With{firstIsGone, laterRoll(7*day + time.Hour), After(9 * day)}, "doubtful 0-1"},
-		{"it has outlived a known limit", "ab|c|d|e", With{limit("retention.ms", "1000"), laterRoll(8 * day), After(9 * day)}, "uncertain 0-1"},
-		{"nothing shows when it was closed", "ab|c|d|e", With{firstIsGone, recordWithoutTime(3), laterRoll(8 * day), After(9 * day)}, "doubtful 0-1"},
+		{"a segment has outlived the default by only an hour", "ab|c|d|e", With{firstIsGone, laterRoll(7*day + time.Hour), After(9 * day)}, "doubtful 0-1"},
+		{"a segment can't disprove the topic's own limit", "ab|c|d|e", With{limit("retention.ms", "1000"), laterRoll(8 * day), After(9 * day)}, "uncertain 0-1"},
+		{"nothing shows when the first remaining segment was closed", "ab|c|d|e", With{firstIsGone, recordWithoutTime(3), laterRoll(8 * day), After(9 * day)}, "doubtful 0-1"},
 	}.check(t, findings)
 }
 
-// A broker splits a segment whose offsets overflow, and names each part after its first batch.
+// A broker splits a segment whose offsets overflow 31 bits, and names each part after its first batch. That may explain a late
+// beginning, unless a snapshot with producers shows that the first segment was rolled after earlier records.
 func TestASplitSegment(t *testing.T) {
 	overflow := With{firstIsGone, Write("2147483648.log", batchtest.OneRecord(1<<31)), Remove(CleanerOffsets)}
 	rows{
@@ -111,12 +139,13 @@ func TestASplitSegment(t *testing.T) {
 	}.check(t, findings)
 }
 
+// If the only excuse for a late beginning is a guess, the state records the offsets as presumably "expired" or "remote".
 func TestWhichBeginningsAreOnlyPresumed(t *testing.T) {
 	rows{
-		{"a loss", "ab|cd", With{firstIsGone}, ""},
+		{"a loss has no excuse", "ab|cd", With{firstIsGone}, ""},
 		{"a guess about retention", "ab|cd", With{firstIsGone, After(8 * day)}, "expired 0-1"},
 		{"a guess about tiering with ZooKeeper", "ab|cd", With{firstIsGone, LogStart(1), usesTiering}, "remote 1-1"},
-		{"the metadata log would answer that", "ab|cd", With{firstIsGone, LogStart(1), Formatted}, ""},
+		{"with KRaft, tiering isn't presumed, because the metadata can show it", "ab|cd", With{firstIsGone, LogStart(1), Formatted}, ""},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		switch state := stateOf(c, d, evidence.Known{}); {
 		case state.PresumedExpired != nil:
@@ -128,15 +157,16 @@ func TestWhichBeginningsAreOnlyPresumed(t *testing.T) {
 	})
 }
 
-// A running broker may be between deleting a segment and writing its epochs, so the loss must last.
+// A running broker may be between deleting a segment and writing its epochs, so a late beginning is at first only suspected.
+// "then lost 0-1" means that there is no finding yet, and that this one follows if the suspicion is confirmed.
 func TestABeginningBesideARunningBroker(t *testing.T) {
 	rows{
-		{"nothing explains it", "ab|cd", With{firstIsGone, Running}, "then lost 0-1"},
+		{"nothing explains the late beginning", "ab|cd", With{firstIsGone, Running}, "then lost 0-1"},
 		{"the retention is a guess", "ab|cd", With{firstIsGone, After(8 * day), Running}, "then doubtful 0-1"},
-		{"only the broker's default is a guess", "ab|cd", With{KRaft(0), firstIsGone, After(8 * day), Running}, ""},
-		{"the topic may be tiered", "ab|cd", With{firstIsGone, LogStart(1), Formatted, Running}, ""},
-		{"the topic is tiered", "ab|cd", With{firstIsGone, LogStart(1), usesTiering, Running}, ""},
-		{"indexes prove it at once", "ab|cd", With{Remove("0.log"), Running}, "lost 0-1"},
+		{"only the broker's default is a guess, which is no reason to wait", "ab|cd", With{KRaft(0), firstIsGone, After(8 * day), Running}, ""},
+		{"waiting can't rule out that the topic is tiered", "ab|cd", With{firstIsGone, LogStart(1), Formatted, Running}, ""},
+		{"the broker uses tiered storage", "ab|cd", With{firstIsGone, LogStart(1), usesTiering, Running}, ""},
+		{"leftover indexes prove the loss at once", "ab|cd", With{Remove("0.log"), Running}, "lost 0-1"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		state := stateOf(c, d, evidence.Known{})
 		if state.SuspectedBeginning == nil {
@@ -147,6 +177,7 @@ func TestABeginningBesideARunningBroker(t *testing.T) {
 	})
 }
 
+// A suspected late beginning is confirmed if a later listing of the running broker shows no sign of a deletion by the broker itself.
 func TestStillBeginsLate(t *testing.T) {
 	for _, row := range []struct {
 		name  string
@@ -155,9 +186,9 @@ func TestStillBeginsLate(t *testing.T) {
 	}{
 		{"nothing has changed", With{}, true},
 		{"the broker has moved the epoch", Epochs(2), false},
-		{"it has emptied the epochs", Epochs(), false},
-		{"it has moved the log start", LogStart(1), false},
-		{"it has deleted another segment", Remove("2.*"), false},
+		{"the broker has emptied the epochs", Epochs(), false},
+		{"the broker has moved the log start", LogStart(1), false},
+		{"the broker has deleted another segment", Remove("2.*"), false},
 		{"the topic was created again", Write("t-0/partition.metadata", batchtest.PartitionMetadata(TopicID("new"))), false},
 	} {
 		c := Changed(t, "ab|cd|ef", firstIsGone, Running)
@@ -192,31 +223,33 @@ func upload(first, last int64, epoch int32) remotelog.Segment {
 	return remotelog.Segment{Offsets: offsets.Span{First: first, Last: last}, Epochs: []statefile.EpochEntry{{Epoch: epoch}}}
 }
 
-// The offsets 2 and 3 were uploaded.
+// A broker only deletes a local segment of a tiered topic after its upload, so any other missing offsets are lost. Here only the
+// offsets 2 and 3 were uploaded.
 func TestTheBeginningOfATieredLog(t *testing.T) {
 	rows{
-		{"only they are gone", "~~cd|ef", With{KRaft(0), Remove("2.*"), LogStart(2), Epochs(2)}, ""},
-		{"their indexes are left", "~~cd|ef", With{KRaft(0), Remove("2.log")}, ""},
-		{"earlier ones are gone too", "ab|cd|ef", With{KRaft(0), firstIsGone, Remove("2.*")}, "lost 0-1"},
-		{"a later one is gone too", "~~cd|e|f", With{KRaft(0), Remove("2.*", "4.*")}, "lost 4-4"},
-		{"indexes prove a part of the later ones", "~~cd|e|fg|h", With{KRaft(0), Remove("2.*", "4.*", "5.log")}, "lost 4-6"},
-		{"both earlier and later ones are gone", "ab|cd|ef|g", With{KRaft(0), firstIsGone, Remove("2.*", "4.log")}, "lost 0-1, lost 4-5"},
-		{"a running broker may just have uploaded it", "~~cd|e|f", With{KRaft(0), Remove("2.*", "4.*"), Running}, ""},
+		{"only the uploaded segment is gone", "~~cd|ef", With{KRaft(0), Remove("2.*"), LogStart(2), Epochs(2)}, ""},
+		{"the indexes of the uploaded segment are left", "~~cd|ef", With{KRaft(0), Remove("2.log")}, ""},
+		{"an earlier segment is gone too", "ab|cd|ef", With{KRaft(0), firstIsGone, Remove("2.*")}, "lost 0-1"},
+		{"a later segment is gone too", "~~cd|e|f", With{KRaft(0), Remove("2.*", "4.*")}, "lost 4-4"},
+		{"leftover indexes and the list of uploads prove one loss", "~~cd|e|fg|h", With{KRaft(0), Remove("2.*", "4.*", "5.log")}, "lost 4-6"},
+		{"both earlier and later segments are gone", "ab|cd|ef|g", With{KRaft(0), firstIsGone, Remove("2.*", "4.log")}, "lost 0-1, lost 4-5"},
+		{"a running broker may just have uploaded the later segment", "~~cd|e|f", With{KRaft(0), Remove("2.*", "4.*"), Running}, ""},
 	}.check(t, withUploads(upload(2, 3, 0)))
 }
 
-// Kafka only uploads committed records. The offsets 0 to 2 were uploaded in the epoch 0.
+// Kafka only uploads committed records, so an in-sync replica whose log ends before an upload of its last epoch has lost records.
+// Here the offsets 0 to 2 were uploaded in the epoch 0.
 func TestAnUploadPastTheEnd(t *testing.T) {
 	outOfSync := State(cluster.Partition{Replicas: []int32{0, 1}, ISR: []int32{1}, Leader: 1})
 	rows{
-		{"the log has them", "abc", With{KRaft(0)}, ""},
+		{"the log has all uploaded offsets", "abc", With{KRaft(0)}, ""},
 		{"the replica is in sync", "ab", With{KRaft(0)}, "lost 2-2"},
-		{"the replica is out of sync", "ab", With{KRaft(0, 1), outOfSync}, ""},
-		{"an unclean election has replaced them", "a/b", With{KRaft(0)}, ""},
-		{"the log has no epochs", "ab", With{KRaft(0), noEpochs}, ""},
+		{"a replica that is out of sync may lag", "ab", With{KRaft(0, 1), outOfSync}, ""},
+		{"an unclean election has replaced the uploaded records", "a/b", With{KRaft(0)}, ""},
+		{"without epochs, the upload can't be matched to the log", "ab", With{KRaft(0), noEpochs}, ""},
 		{"the log is empty", "", With{KRaft(0), Epochs(0)}, ""},
 		{"a future replica is still being filled", "ab", With{KRaft(0), Suffix(Future, "t-0")}, ""},
-		{"the broker is running", "ab", With{KRaft(0), Running}, ""},
+		{"a running broker may have appended since the log was read", "ab", With{KRaft(0), Running}, ""},
 	}.check(t, withUploads(upload(0, 2, 0)))
 
 	deleted := upload(0, 2, 0)
@@ -224,12 +257,13 @@ func TestAnUploadPastTheEnd(t *testing.T) {
 	rows{{"the upload was deleted", "ab", With{KRaft(0)}, ""}}.check(t, withUploads(deleted))
 }
 
-// The commands that read single segments only ask for a proof if one of these functions suspects a loss.
+// The commands that read single segments only ask for a proof if another file suggests offsets "before" or "after" the first log.
+// "" means that there is no such suspicion.
 func TestSuspectedGaps(t *testing.T) {
 	onlyIndexes := With{Checkpointed(2), noSnapshots}
 	rows{
 		{"a complete log", "ab", nil, ""},
-		{"the next log follows", "ab|cd", nil, ""},
+		{"the next log follows without a gap", "ab|cd", nil, ""},
 		{"the next log begins later", "ab.|d", nil, "after"},
 		{"retention has deleted the beginning", "~~cd", nil, ""},
 		{"an epoch begins earlier", "ab|cd", With{firstIsGone}, "before"},
@@ -240,7 +274,7 @@ func TestSuspectedGaps(t *testing.T) {
 		{"preallocated indexes of an empty log", "", With{Zeros("0.index", 80), Zeros("0.timeindex", 120)}, ""},
 		{"the newest log is gone", "ab|", With{Remove("2.log")}, "after"},
 		{"a running broker may have appended", "ab", With{HighWatermark(3), Running}, ""},
-		{"its index has a batch that the log lacks", "abc", With{Cut(2), Running}, "after"},
+		{"a running broker's index has a batch that the log lacks", "abc", With{Cut(2), Running}, "after"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		p := firstPartition(c, d)
 		base := p.NextBaseOffset(-1)
@@ -254,15 +288,16 @@ func TestSuspectedGaps(t *testing.T) {
 	})
 }
 
-// The gap has the offsets 2 and 3.
+// A gap after a segment needs no proof if the cleaner has passed it, a log follows, and no file of a segment reaches into it. The result
+// is whether that holds for the offsets 2 and 3.
 func TestIsLeftByCleaner(t *testing.T) {
 	rows{
-		{"the cleaner has passed it", "ab..|<e", nil, "true"},
-		{"it has only reached its last offset", "ab.<.|e", nil, "false"},
+		{"the cleaner has passed the gap", "ab..|<e", nil, "true"},
+		{"the cleaner hasn't passed the last offset of the gap", "ab.<.|e", nil, "false"},
 		{"the operator rules compaction out", "ab..|<e", With{Policy(evidence.PolicyDelete)}, "false"},
-		{"the log is empty", "....|<e", nil, "false"},
-		{"an index reaches into it", "abc.|<e", With{Cut(2)}, "false"},
-		{"it has the indexes of a missing log", "ab|cd|<e", With{Remove("2.log")}, "false"},
+		{"the cleaner leaves no empty log", "....|<e", nil, "false"},
+		{"an index reaches into the gap", "abc.|<e", With{Cut(2)}, "false"},
+		{"the gap has the indexes of a missing log", "ab|cd|<e", With{Remove("2.log")}, "false"},
 		{"no segment follows", "ab..<", nil, "false"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		p := firstPartition(c, d)
@@ -270,25 +305,27 @@ func TestIsLeftByCleaner(t *testing.T) {
 	})
 }
 
-// The metadata log has no retention: only a snapshot replaces its first records. Here it begins at 2.
+// The metadata log has no retention: only a snapshot replaces its first records. Here it begins at 2, and the result is whether a gap
+// before it is suspected.
 func TestAGapBeforeTheMetadataLog(t *testing.T) {
 	beginsAt2 := With{Mkdir(MetadataDir), Rename("2.log", MetadataDir+"/2.log")}
 	rows{
 		{"no snapshot", "ab|cd", With{beginsAt2}, "true"},
-		{"a snapshot ends before it", "ab|cd", With{beginsAt2, MetadataSnapshot(1, nil)}, "true"},
-		{"a snapshot reaches it", "ab|cd", With{beginsAt2, MetadataSnapshot(2, nil)}, "false"},
+		{"a snapshot ends before the log begins", "ab|cd", With{beginsAt2, MetadataSnapshot(1, nil)}, "true"},
+		{"a snapshot reaches the log", "ab|cd", With{beginsAt2, MetadataSnapshot(2, nil)}, "false"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		_, exists := evidence.GapBefore(open(c, d.Listing.Partitions[0]), 2)
 		return fmt.Sprint(exists)
 	})
 }
 
+// A log that begins after an offset suggests that a record was written there. The result is whether anything suggests that for 2.
 func TestWhatSuggestsThatOffset2WasWritten(t *testing.T) {
 	nothingElse := With{Checkpointed(None), noSnapshots, noEpochs}
 	rows{
-		{"nothing", "ab", nil, "false"},
-		{"a later log", "ab.|", With{nothingElse}, "true"},
-		{"a log that begins there", "ab|", With{nothingElse}, "false"},
+		{"the log ends before offset 2", "ab", nil, "false"},
+		{"a log begins after offset 2", "ab.|", With{nothingElse}, "true"},
+		{"an empty log begins at offset 2", "ab|", With{nothingElse}, "false"},
 		{"no segment is left", "ab", With{nothingElse, Remove("0.*")}, "false"},
 		{"a running broker has no log", "ab", With{Remove("0.*"), Running}, "false"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {

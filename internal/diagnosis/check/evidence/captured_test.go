@@ -17,7 +17,7 @@ import (
 )
 
 // many returns a copy of a captured log dir with only the partition many-0:
-// five segments with the offsets 0 to 2249, after a clean stop.
+// five segments of 450 offsets each, so 0 to 2249, after a clean shutdown.
 func many(t *testing.T) string {
 	dir := t.TempDir()
 	const closed = "kafka-4.4.0/closed/"
@@ -39,6 +39,7 @@ func write(t *testing.T, path string, data []byte) {
 	}
 }
 
+// mark replaces a checkpoint by one with an offset for many-0.
 func mark(t *testing.T, dir, file string, offset int64) {
 	t.Helper()
 	write(t, filepath.Join(dir, file), statefile.AppendOffsetCheckpoint(nil, []statefile.CheckpointEntry{{Topic: "many", Offset: offset}}))
@@ -57,6 +58,7 @@ func remove(t *testing.T, pattern string) {
 	}
 }
 
+// accountOf checks many-0 a month after its capture, when the default retention is due.
 func accountOf(t *testing.T, logDir string) *evidence.PartitionState {
 	t.Helper()
 	captured, err := fixture.TimeAfterCapture(logDir)
@@ -73,6 +75,8 @@ func accountOf(t *testing.T, logDir string) *evidence.PartitionState {
 	return a
 }
 
+// In the files of a real broker, offsets are missing if any other file proves them, unless they were deleted on purpose. Each row
+// expects the first and the last missing offset. The first batch of the newest segment has the offsets 1800 to 1808.
 func TestWhatACapturedLogLacks(t *testing.T) {
 	newest := "00000000000000001800"
 	// cut truncates the newest log after its first batch, and removes the named evidence of the rest.
@@ -100,33 +104,33 @@ func TestWhatACapturedLogLacks(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(t *testing.T, dir string)
-		first  int64 // of the missing ones, −1 if nothing is missing
+		first  int64 // -1 if nothing is missing
 		last   int64
 	}{
-		{"nothing", func(*testing.T, string) {}, -1, 0},
-		{"the end, all know it", func(t *testing.T, dir string) { cut(t, dir) }, 1809, 2249},
-		{"the end, the snapshot knows it", func(t *testing.T, dir string) { cut(t, dir, "index", points, marks) }, 1809, 2249},
-		{"the end, the recovery point knows it", func(t *testing.T, dir string) { cut(t, dir, "index", "snapshot", marks) }, 1809, 2249},
-		{"the end, the high watermark knows it", func(t *testing.T, dir string) { cut(t, dir, "index", "snapshot", points) }, 1809, 2249},
-		{"the end, nobody knows it", func(t *testing.T, dir string) { cut(t, dir, "index", "snapshot", points, marks) }, -1, 0},
-		{"all logs", func(t *testing.T, dir string) { remove(t, filepath.Join(dir, "many-0", "*.log")) }, 0, 2249},
-		{"everything but small files", func(t *testing.T, dir string) {
+		{"nothing was changed", func(*testing.T, string) {}, -1, 0},
+		{"the end is cut off, and all other files prove it", func(t *testing.T, dir string) { cut(t, dir) }, 1809, 2249},
+		{"the end is cut off, and only the snapshot proves it", func(t *testing.T, dir string) { cut(t, dir, "index", points, marks) }, 1809, 2249},
+		{"the end is cut off, and only the recovery point proves it", func(t *testing.T, dir string) { cut(t, dir, "index", "snapshot", marks) }, 1809, 2249},
+		{"the end is cut off, and only the high watermark proves it", func(t *testing.T, dir string) { cut(t, dir, "index", "snapshot", points) }, 1809, 2249},
+		{"the end is cut off, but no file proves it", func(t *testing.T, dir string) { cut(t, dir, "index", "snapshot", points, marks) }, -1, 0},
+		{"all logs are gone", func(t *testing.T, dir string) { remove(t, filepath.Join(dir, "many-0", "*.log")) }, 0, 2249},
+		{"all logs and indexes are gone", func(t *testing.T, dir string) {
 			remove(t, filepath.Join(dir, "many-0", "*.log"))
 			remove(t, filepath.Join(dir, "many-0", "*index"))
 		}, 0, 2249},
-		{"a segment in the middle", func(t *testing.T, dir string) { remove(t, filepath.Join(dir, "many-0", "*0900.*")) }, 900, 1349},
-		{"the log of one", func(t *testing.T, dir string) { remove(t, filepath.Join(dir, "many-0", "*0900.log")) }, 900, 1349},
-		{"the oldest segments: retention", func(t *testing.T, dir string) {
+		{"a segment in the middle is gone", func(t *testing.T, dir string) { remove(t, filepath.Join(dir, "many-0", "*0900.*")) }, 900, 1349},
+		{"only the log of that segment is gone", func(t *testing.T, dir string) { remove(t, filepath.Join(dir, "many-0", "*0900.log")) }, 900, 1349},
+		{"retention was due to delete the oldest segments", func(t *testing.T, dir string) {
 			remove(t, filepath.Join(dir, "many-0", "*0000.*"))
 			remove(t, filepath.Join(dir, "many-0", "*0450.*"))
 		}, -1, 0},
-		{"a log that is being deleted", func(t *testing.T, dir string) {
+		{"the broker was deleting the oldest log", func(t *testing.T, dir string) {
 			log := filepath.Join(dir, "many-0", "00000000000000000000.log")
 			if err := os.Rename(log, log+".deleted"); err != nil {
 				t.Fatal(err)
 			}
 		}, -1, 0},
-		{"all below the log start", func(t *testing.T, dir string) {
+		{"the missing segment is below the log start", func(t *testing.T, dir string) {
 			remove(t, filepath.Join(dir, "many-0", "*0900.*"))
 			mark(t, dir, "log-start-offset-checkpoint", 1400)
 		}, -1, 0},
@@ -155,9 +159,11 @@ func TestACutCompactedLogIsALossWhateverItsTimeIndex(t *testing.T) {
 	mark(t, dir, "cleaner-offset-checkpoint", 1800)
 	base := filepath.Join(dir, "many-0", "00000000000000000450")
 	log := fixture.ReadFile(t, "kafka-4.4.0/closed/many-0/00000000000000000450.log")
-	first := 12 + binary.BigEndian.Uint32(log[8:])
+	// Keep only the first batch, and a time index with one entry: that batch's max timestamp, at the relative offset 0.
+	const lengthAt, afterLength, maxTimestampAt = 8, 12, 35
+	first := afterLength + binary.BigEndian.Uint32(log[lengthAt:])
 	write(t, base+".log", log[:first])
-	write(t, base+".timeindex", append(slices.Clone(log[35:43]), 0, 0, 0, 0))
+	write(t, base+".timeindex", append(slices.Clone(log[maxTimestampAt:maxTimestampAt+8]), 0, 0, 0, 0))
 	if a := accountOf(t, dir); len(a.Missing) != 1 {
 		t.Errorf("%+v", a.Missing)
 	}

@@ -12,8 +12,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// A log has three batches with one value, and has been copied as text.
+// Copying a log as text converts its line endings. That is recognized if undoing it restores a checksum, or if a batch is too short in
+// a way that only lost CRs explain. The result has the offsets of the converted batches, or is "" if there are none.
 func TestConvertedLineEndings(t *testing.T) {
+	// copied writes three batches with the same value, and then replaces bytes in the log. oneBatch does so for a single batch.
 	copied := func(value, from, to string) With {
 		segment := batchtest.NewSegment(0)
 		for offset := range int64(3) {
@@ -31,18 +33,20 @@ func TestConvertedLineEndings(t *testing.T) {
 		{"nothing was converted", "abc", copied("x\ny", "", ""), ""},
 		{"other bytes were replaced", "abc", copied("x\ny", "x", "z"), ""},
 		{"carriage returns were added", "abc", copied("x\ny", "\n", "\r\n"), "0-2"},
-		{"one was removed from each batch", "abc", copied("x\r\ny", "\r\n", "\n"), "0-2"},
-		{"too many were removed to put them back", "abc", copied(strings.Repeat("line\r\n", 50), "\r\n", "\n"), "0-2"},
+		{"one CR was removed from each batch", "abc", copied("x\r\ny", "\r\n", "\n"), "0-2"},
+		{"too many CRs were removed to put them back, but the next batch begins early", "abc", copied(strings.Repeat("line\r\n", 50), "\r\n", "\n"), "0-2"},
 		{"only a header is left", "abc", With{Write("0.log", batchtest.OneRecord(0)[:61]), noIndexes}, ""},
-		{"the last batch has lost them from binary data", "a", With{oneBatch(binary, "\r\n", "\n")}, "0-0"},
-		{"it lacks more bytes than it has line feeds", "a", With{oneBatch(binary, "c\r\n", "")}, ""},
-		{"it lacks no byte", "a", With{oneBatch(binary, "c\r\n", "cc\n")}, ""},
+		{"the last batch is too short, and its binary data has no CR LF left", "a", With{oneBatch(binary, "\r\n", "\n")}, "0-0"},
+		{"the batch lacks more bytes than it has line feeds", "a", With{oneBatch(binary, "c\r\n", "")}, ""},
+		{"the batch has no CR LF left, but lacks no byte", "a", With{oneBatch(binary, "c\r\n", "cc\n")}, ""},
 		{"a text without CRs lacks a few bytes", "a", With{oneBatch(strings.Repeat("line\n", 50)+"the end", "the end", "")}, ""},
 		{"the log has garbage", "abc", With{Write("0.log", batchtest.Noise(1, 500)), noIndexes}, ""},
 		{"the log was only truncated", "abc", With{Tear(2)}, ""},
 	}.check(t, convertedOffsets)
 }
 
+// A finding may be due to a newer Kafka release if it is about a value or a layout that such a release could introduce. Here the high
+// watermarks declare the unknown version 7, and the recovery points are damaged.
 func TestWhichFindingsANewerKafkaMayCause(t *testing.T) {
 	c := Changed(t, "a", Write(HighWatermarks, "7\n0\n"), Write(RecoveryPoints, "0\nx\n"))
 	for _, row := range []struct {
@@ -53,8 +57,8 @@ func TestWhichFindingsANewerKafkaMayCause(t *testing.T) {
 	}{
 		{"an unknown format of a batch", finding.BatchBadMagic, "0.log", true},
 		{"a wrong checksum", finding.BatchCRCMismatch, "0.log", false},
-		{"an index with other entries", finding.IndexSize, "0.index", true},
-		{"a cached index with other entries", finding.RemoteIndexCached, "0.index", true},
+		{"an index whose entries have another size", finding.IndexSize, "0.index", true},
+		{"a cached remote index with another layout", finding.RemoteIndexCached, "0.index", true},
 		{"a missing index", finding.IndexMissing, "0.index", false},
 		{"a checkpoint of another version", finding.CheckpointMalformed, HighWatermarks, true},
 		{"a damaged checkpoint", finding.CheckpointMalformed, RecoveryPoints, false},
@@ -65,7 +69,8 @@ func TestWhichFindingsANewerKafkaMayCause(t *testing.T) {
 	}
 }
 
-// Only the second of three batches has a line feed, which has become CR LF.
+// A conversion explains the findings about the bytes of a converted batch, and about the indexes of its log. Only the second of three
+// batches has a line feed, which has become CR LF, so that batch is now one byte longer than size.
 func TestWhichDamageAConversionExplains(t *testing.T) {
 	segment := batchtest.NewSegment(0)
 	for offset, value := range []string{"xxx", "x\ny", "zzz"} {
@@ -87,7 +92,8 @@ func TestWhichDamageAConversionExplains(t *testing.T) {
 	}
 }
 
-// A conversion is ruled out once it has failed to explain the first three damaged places.
+// A conversion is ruled out once it has failed to explain the first three damaged places. The result has the offsets of the
+// converted batch, or is "" if it isn't recognized.
 func TestAConversionBesideOtherDamage(t *testing.T) {
 	const converted, damaged = "x\ny", "good"
 	places := func(values ...string) With {
@@ -100,9 +106,9 @@ func TestAConversionBesideOtherDamage(t *testing.T) {
 		return With{Write("0.log", log)}
 	}
 	rows{
-		{"it is the third place", "", places(damaged, damaged, converted), "4-4"},
-		{"it is the fourth", "", places(damaged, damaged, damaged, converted), ""},
-		{"it is the first", "", places(converted, damaged, damaged, damaged), "0-0"},
+		{"the converted batch is the third damaged place", "", places(damaged, damaged, converted), "4-4"},
+		{"the converted batch is the fourth damaged place", "", places(damaged, damaged, damaged, converted), ""},
+		{"the converted batch is the first damaged place", "", places(converted, damaged, damaged, damaged), "0-0"},
 	}.check(t, convertedOffsets)
 }
 
