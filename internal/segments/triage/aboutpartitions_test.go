@@ -13,6 +13,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
+// d1 and d2 are the disks of one broker. If the run has seen both, a command about a partition on d1 gets both, although --topic
+// selects nothing on d2. A copy is named by its own path.
 func TestAStepAboutAPartitionKeepsTheOtherDisks(t *testing.T) {
 	tree := fstest.MapFS{}
 	for _, disk := range []string{"d1", "d2"} {

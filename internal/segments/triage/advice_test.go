@@ -44,7 +44,8 @@ func stepAfterCheck(c *Cluster) advice.Step {
 	return triage.AfterCheck(s, found, s.Coverage())
 }
 
-// gist returns the command of a step, or else the first three words of its instruction.
+// gist returns the command of a step without "kafsck", or else the first three words of its instruction. It is "" if there is no step.
+// So "repair 0" stands for kafsck repair on the log dir 0.
 func gist(c *Cluster, step advice.Step) string {
 	words := strings.Fields(step.Instruction)
 	command := strings.TrimPrefix(c.Short(step.Line()), "kafsck ")
@@ -72,10 +73,36 @@ func says(phrases ...string) func(*Cluster) string {
 
 const rebuildInPlace = "rebuild-index --only-damaged --in-place "
 
+// The gists of the steps that have no command.
+const (
+	captureArchiveAgain   = "capture the files"
+	captureFileAgain      = "capture the file"
+	checkOwnFiles         = "to get advice"  // … on a repair, run kafsck again on the broker's own files
+	checkPastedText       = "check that the" // … text is complete and unchanged
+	copyWithoutConversion = "copy the original"
+	correctOnePath        = "correct the path"  // … PATH, or leave it out
+	correctOnlyPath       = "correct the path:" // … it must be a log dir, a partition directory, or one of Kafka's files
+	downloadSegmentAgain  = "download the files"
+	fixReadError          = "fix the cause"
+	getSegmentElsewhere   = "if it is"          // … a segment, get it from another replica or a backup
+	installNewerKafka     = "install the Kafka" // … release that wrote these logs, or a newer one
+	pasteAllBytes         = "paste all bytes"
+	putLogsBack           = "put the missing"          // … .log files back beside the other files
+	rebuildOwnFiles       = "run kafsck rebuild-index" // … on the broker's own files
+	restoreSegments       = "restore the missing"
+	sendMilliseconds      = "make the producer"  // … send its timestamps in milliseconds
+	turnBackIntoLog       = "turn that file"     // … into a plain .log again
+	useNewOutDir          = "repeat the command" // … with a new directory for --out-dir
+)
+
+// batchSize is the number of bytes of each batch in a picture, and so the position of a log's second batch.
+const batchSize = 573
+
 var (
 	// unflushed is a broker that has crashed before it flushed or acknowledged the records from offset 1 on.
 	unflushed = With{Remove("t-0/*.snapshot"), Empty("t-0/*index"), Checkpointed(1)}
-	copied    = With{Copied, Given("t-0")}
+	// copied is t-0 outside any log dir, so that no broker uses it.
+	copied = With{Copied, Given("t-0")}
 	// readOnly is a file system that is mounted read-only.
 	readOnly = Do(func(c *Cluster) {
 		c.Options.Space = func(string) (logdir.Space, error) {
@@ -89,6 +116,7 @@ func wrongIndex(partition string, base int64) Change {
 	return Write(fmt.Sprintf("%s/%d.index", partition, base), batchtest.AppendIndex(nil, base, batchtest.IndexEntry{Offset: base + 1, Position: 100}))
 }
 
+// topic is --topic.
 func topic(pattern string) Change {
 	return Do(func(c *Cluster) {
 		c.Options.Filter.Topic = pattern
@@ -96,12 +124,15 @@ func topic(pattern string) Change {
 	})
 }
 
+// newest is --newest 1.
 var newest = Do(func(c *Cluster) {
 	c.Options.Filter.Newest = 1
 	c.Options.SelectionFlags.Segments = advice.Run("--newest", "1")
 })
 
-// In a log dir, only status and the repair plan know enough to change a log.
+// In a log dir, only status and repair know enough to change a log. A check suggests status for what a crash explains or startup
+// repairs, and repair for other damage. The result is the gist of the step: "repair 0" is that command for the log dir 0, and "" is no
+// step.
 func TestTheStepForALogDir(t *testing.T) {
 	Rows{
 		{"nothing is wrong", "ab|cd", With{Stopped}, ""},
@@ -109,28 +140,36 @@ func TestTheStepForALogDir(t *testing.T) {
 		{"a crash has torn the end", "ab", With{Tear(1), unflushed}, "status 0"},
 		{"a crash has taken acknowledged records", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "status 0"},
 		{"an older batch is damaged too", "abc", With{Corrupt(0), Cut(2), unflushed, HighWatermark(3)}, "repair 0"},
-		{"a closed log is torn", "ab|cd", With{Tear(1), RecoveryPoint(0)}, "repair 0"},
-		{"the end is torn after a shutdown", "ab", With{Stopped, Tear(1)}, "repair 0"},
-		{"the newest snapshot is damaged", "ab|cd", With{Stopped, Append("4.snapshot", "x")}, "status 0"},
-		{"a broker is running", "ab|cd", With{Corrupt(0), Running}, "status 0"},
-		{"another log dir was given", "ab|cd", With{Stopped, Corrupt(0), Broker(1, "ab|cd", Stopped)}, "repair 0 1"},
+		{"no crash explains a torn log before the newest one", "ab|cd", With{Tear(1), RecoveryPoint(0)}, "repair 0"},
+		{"no crash explains a torn end after a clean shutdown", "ab", With{Stopped, Tear(1)}, "repair 0"},
+		{"startup deletes a damaged newest snapshot", "ab|cd", With{Stopped, Append("4.snapshot", "x")}, "status 0"},
+		{"there is no repair plan while the broker runs", "ab|cd", With{Corrupt(0), Running}, "status 0"},
+
+		// A repair gets whole log dirs, and keeps the user's --topic.
+		{"a second given log dir may have the lost records", "ab|cd", With{Stopped, Corrupt(0), Broker(1, "ab|cd", Stopped)}, "repair 0 1"},
 		{"a topic was chosen", "ab|cd", With{Stopped, Corrupt(0), Has("u-0", "a"), topic("t")}, "repair --topic t 0"},
 		{"the partition was named", "ab|cd", With{Stopped, Corrupt(0), Given("t-0")}, "repair 0"},
-		{"the release is too old for the batches", "ab", With{Stopped, Release(0, 10)}, "install the Kafka"},
-		{"a segment may be compacted away", "ab..|ef", With{Stopped}, "restore the missing"},
+
+		// These faults have steps of their own.
+		{"the release is too old for the batches", "ab", With{Stopped, Release(0, 10)}, installNewerKafka},
+		{"a segment is missing, and the cleanup policy is unknown", "ab..|ef", With{Stopped}, restoreSegments},
 		{"the operator rules compaction out", "a.c|d", With{Stopped, Policy(evidence.PolicyDelete)}, "explain offset-gap"},
 		{"a partition waits for its deletion", "ab", With{Stopped, Suffix(Deleting, "t-0"), Checkpointed(None)}, "salvage 0/t-0" + Deleting + " --out-dir OUT"},
-		{"a backup is in the way of startup", "ab", With{Stopped, Copy("t-0", "t-0.bak")}, "repair 0"},
-		{"a log can't be read", "ab", With{Stopped, Unreadable("0.log")}, "fix the cause"},
-		{"a path doesn't exist", "ab", With{Stopped, Given("typo")}, ""},
-		{"a directory is empty", "ab", With{Mkdir("new"), Given("new")}, "df -h 0/new"},
-		{"a path has nothing of Kafka's", "ab", With{Write("../docs/notes.txt", "text"), Given("../docs")}, "correct the path:"},
-		{"it is one of two paths", "ab", With{Stopped, Write("../docs/notes.txt", "text"), Given(".", "../docs")}, "correct the path"},
-		{"the log dir is in an archive", "ab", With{Corrupt(0), Stopped, Archived}, "to get advice"},
+		{"a directory with an invalid name stops startup", "ab", With{Stopped, Copy("t-0", "t-0.bak")}, "repair 0"},
+		{"a log can't be read", "ab", With{Stopped, Unreadable("0.log")}, fixReadError},
+
+		// The given path is wrong, or kafsck can't change its files.
+		{"a path that doesn't exist only gets its error message", "ab", With{Stopped, Given("typo")}, ""},
+		{"an empty directory may be an unmounted disk", "ab", With{Mkdir("new"), Given("new")}, "df -h 0/new"},
+		{"a path has nothing of Kafka's", "ab", With{Write("../docs/notes.txt", "text"), Given("../docs")}, correctOnlyPath},
+		{"one of two paths has nothing of Kafka's", "ab", With{Stopped, Write("../docs/notes.txt", "text"), Given(".", "../docs")}, correctOnePath},
+		{"the log dir is in an archive", "ab", With{Corrupt(0), Stopped, Archived}, checkOwnFiles},
 	}.Check(t, afterCheck)
 }
 
-// kafsck has searched the given directories for log dirs. A repair gets those that are known to belong together.
+// The user gives the folders a and b, in which kafsck finds the damaged log dir a/0 and the log dir b/1. The suggested repair only
+// gets another log dir if it is the only broker below its given path, and is another node of the same cluster. The result is that
+// command.
 func TestWhichLogDirsAStepNames(t *testing.T) {
 	inCluster := func(node int, id string) Change {
 		return With{Meta(fmt.Sprintf("version=0 broker.id=%d cluster.id=%s", node, id)), Stopped}
@@ -143,27 +182,35 @@ func TestWhichLogDirsAStepNames(t *testing.T) {
 	}
 	Rows{
 		{"each path has a broker of one cluster", "ab", With{two(inCluster(1, "c"))}, "repair a/0 b/1"},
-		{"the other is of another cluster", "ab", With{two(inCluster(1, "x"))}, "repair a/0"},
-		{"the other is a backup", "ab", With{two(inCluster(0, "c"))}, "repair a/0"},
-		{"the other path has two brokers", "ab", With{two(inCluster(1, "c")), On("b/2", Mkdir("."), inCluster(2, "c"), Has("t-0", "ab"))}, "repair a/0"},
+		{"the second broker is of another cluster", "ab", With{two(inCluster(1, "x"))}, "repair a/0"},
+		{"the second log dir has the same node id, like a backup", "ab", With{two(inCluster(0, "c"))}, "repair a/0"},
+		{"the second path has two brokers", "ab", With{two(inCluster(1, "c")), On("b/2", Mkdir("."), inCluster(2, "c"), Has("t-0", "ab"))}, "repair a/0"},
 		{"a third path has no log dir", "ab", With{two(inCluster(1, "c")), Write("../c/a.txt", "x"), Given("../a", "../b", "../c/a.txt")}, "repair a/0 b/1"},
-		{"no cluster id ties them together", "ab", With{two(Stopped), On("a/0", Meta("version=0 broker.id=0"))}, "repair a/0"},
-		{"one path has both", "ab", With{inCluster(0, "c"), Corrupt(0), Broker(1, "ab", inCluster(1, "c")), Given("..")}, "repair 0"},
-		{"the other is an archive", "ab", With{Stopped, Corrupt(0), Broker(1, "ab", Stopped, Archived)}, "repair 0"},
+		{"neither log dir has a cluster id", "ab", With{two(Stopped), On("a/0", Meta("version=0 broker.id=0"))}, "repair a/0"},
+		{"both brokers are below one given path", "ab", With{inCluster(0, "c"), Corrupt(0), Broker(1, "ab", inCluster(1, "c")), Given("..")}, "repair 0"},
+		{"the second log dir is in an archive", "ab", With{Stopped, Corrupt(0), Broker(1, "ab", Stopped, Archived)}, "repair 0"},
 	}.Check(t, afterCheck)
 }
 
+// The step for a log dir gives its reason if startup deals with the fault, a crash explains it, or all logs are missing. It also says
+// if the repair plan covers more than the user has named. The result lists the phrases that the step has, and is "" for a plain
+// repair.
 func TestWhyALogDirNeedsAStep(t *testing.T) {
 	Rows{
-		{"a torn end", "ab", With{Tear(1), unflushed}, "cuts off"},
-		{"a damaged snapshot", "ab", With{Stopped, Append("2.snapshot", "x")}, "repairs this"},
-		{"an older snapshot is damaged", "ab|cd", With{Stopped, Append("2.snapshot", "x")}, ""},
-		{"a deleted partition would go too", "ab", With{Tear(1), unflushed, Has("u-0", "a"), Suffix(Deleting, "u-0"), Append("1.snapshot", "x")}, "removes deleted partitions"},
+		// Startup deals with all faults.
+		{"startup cuts off a torn end", "ab", With{Tear(1), unflushed}, "cuts off"},
+		{"startup deletes a damaged newest snapshot", "ab", With{Stopped, Append("2.snapshot", "x")}, "repairs this"},
+		{"startup leaves a damaged older snapshot", "ab|cd", With{Stopped, Append("2.snapshot", "x")}, ""},
+		{"startup would also remove a deleted partition", "ab", With{Tear(1), unflushed, Has("u-0", "a"), Suffix(Deleting, "u-0"), Append("1.snapshot", "x")}, "removes deleted partitions"},
+
+		// After a crash, the need for a repair depends on whether another broker has the newest records.
 		{"a lost end", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "newest records"},
 		{"a lost end and an older index", "ab|c", With{Cut(2), Empty("2.*index"), Remove("3.snapshot"), RecoveryPoint(2), wrongIndex("t-0", 0)}, "newest records"},
 		{"a lost end and the newest snapshot", "ab", With{Cut(1), unflushed, HighWatermark(2), Write("1.snapshot", "x")}, "newest records"},
 		{"an older index and the newest snapshot", "ab|c", With{wrongIndex("t-0", 0), Append("3.snapshot", "x")}, "only indexes and snapshots"},
-		{"all logs are missing", "ab", With{Stopped, Remove("0.log")}, "gitignore"},
+
+		// The step is a repair.
+		{"a log dir without any log may be a clone of a repository", "ab", With{Stopped, Remove("0.log")}, "gitignore"},
 		{"another partition has its log", "ab", With{Stopped, Remove("0.log"), Has("u-0", "a")}, ""},
 		{"only a partition was named", "ab", With{Stopped, Corrupt(0), Given("t-0")}, "whole log dir"},
 	}.Check(t, says("cuts off", "repairs this", "removes deleted partitions", "newest records", "only indexes and snapshots", "gitignore", "whole log dir"))
@@ -177,49 +224,62 @@ func loose(name string) Change {
 // garbageAtEnd follows the batches of the first log.
 var garbageAtEnd = Append("0.log", batchtest.Noise(1, 500))
 
-// No broker uses a copy, so kafsck repair doesn't handle it.
+// No broker uses a copy, so kafsck repair doesn't handle it. The step is to salvage the intact records, or to copy the files again if
+// the copying has probably caused the fault. The result is the gist of the step.
 func TestTheStepForACopy(t *testing.T) {
 	undecodable := batchtest.NewBatch(0, 1, batchtest.KV("k", "v"))
 	undecodable.Records[0].OffsetDelta = 5
 	Rows{
+		// Salvage gets the damaged partitions. It only gets --heal if a plain copy would be empty.
 		{"a damaged batch", "ab|cd", With{Corrupt(0), copied}, "salvage 0/t-0 --out-dir OUT"},
-		{"a damaged record", "a|b", With{Write("0.log", undecodable.Encode()), copied}, "salvage 0/t-0 --decode --out-dir OUT"},
+		{"only decoding finds a damaged record under a right checksum", "a|b", With{Write("0.log", undecodable.Encode()), copied}, "salvage 0/t-0 --decode --out-dir OUT"},
 		{"the only batch is damaged", "a", With{Corrupt(0), copied}, "salvage 0/t-0 --heal --out-dir OUT"},
-		{"another log has batches", "a|b", With{Corrupt(0), copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"the only batch of one of two logs is damaged", "a|b", With{Corrupt(0), copied}, "salvage 0/t-0 --out-dir OUT"},
 		{"one of two logs has only garbage", "a|b", With{Empty("0.*"), garbageAtEnd, copied}, "salvage 0/t-0 --out-dir OUT"},
 		{"two partitions are damaged", "a", With{Corrupt(0), Copy("t-0", "u-0"), Copied}, "salvage 0/t-0 0/u-0 --out-dir OUT"},
-		{"the end is torn", "ab", With{Tear(1), copied}, "capture the file"},
-		{"the end is zeros", "ab", With{Zeros("0.log", 5000), copied}, "capture the file"},
-		{"a log was saved as text", "a", With{savedAsUTF16, copied}, "copy the original"},
-		{"a log is missing", "ab|cd", With{Remove("0.log"), copied}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
-		{"it was renamed", "ab|cd", With{Suffix(".bak", "0.log"), copied}, "explain records-missing"},
+
+		// The copying has probably caused the fault.
+		{"the end is torn", "ab", With{Tear(1), copied}, captureFileAgain},
+		{"the end is zeros", "ab", With{Zeros("0.log", 5000), copied}, captureFileAgain},
+		{"a log was saved as text", "a", With{savedAsUTF16, copied}, copyWithoutConversion},
+
+		// Only another replica has missing records, unless a renamed log has them, or the copy was made without logs.
+		{"one of two logs is missing", "ab|cd", With{Remove("0.log"), copied}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"one of two logs was renamed", "ab|cd", With{Suffix(".bak", "0.log"), copied}, "explain records-missing"},
 		{"the only log was renamed", "ab", With{Suffix(".bak", "0.log"), copied}, "explain records-missing"},
 		{"the only log is empty", "ab", With{Empty("0.log"), copied}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
-		{"all logs are missing", "ab|cd", With{Remove("t-0/*.log"), copied}, "put the missing"},
-		{"an empty log is missing", "", With{Remove("0.log"), copied}, "put the missing"},
-		{"the epochs are damaged", "ab", With{Write("t-0/leader-epoch-checkpoint", "x"), copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"all logs are missing", "ab|cd", With{Remove("t-0/*.log"), copied}, putLogsBack},
+		{"an empty log is missing", "", With{Remove("0.log"), copied}, putLogsBack},
+
+		// Other files have the fault.
+		{"salvage rebuilds damaged leader epochs", "ab", With{Write("t-0/leader-epoch-checkpoint", "x"), copied}, "salvage 0/t-0 --out-dir OUT"},
 		{"the metadata log has a gap", "~~cd", With{Rename("t-0", MetadataDir), Copied, Given(MetadataDir)}, "status LOGDIR"},
 		{"an index has no offset in its name", "ab", With{Write("t-0/x.index", ""), copied}, "mkdir -p OUT && mkdir OUT/t-0 && mv 0/t-0/x.index OUT/t-0"},
 
+		// A loose log is outside any partition. It is salvaged by itself if it has an intact batch.
 		{"a loose log", "ab", With{Corrupt(0), loose("capture.log")}, "salvage loose/capture.log --out-dir OUT"},
 		{"a loose log with another extension", "ab", With{Corrupt(1), loose("capture.bin")}, "salvage --carve loose/capture.bin --out-dir OUT"},
-		{"its only batch is damaged", "a", With{Corrupt(0), loose("capture.log")}, "capture the file"},
-		{"it has only garbage", "a", With{Write("0.log", batchtest.Noise(1, 500)), loose("capture.log")}, "if it is"},
-		{"the garbage follows batches", "ab", With{garbageAtEnd, loose("capture.log")}, "salvage loose/capture.log --out-dir OUT"},
-		{"a copy in an archive", "ab", With{Corrupt(0), Copied, Archived}, "capture the files"},
+		{"the only batch of a loose log is damaged", "a", With{Corrupt(0), loose("capture.log")}, captureFileAgain},
+		{"a loose log with only garbage may be no segment", "a", With{Write("0.log", batchtest.Noise(1, 500)), loose("capture.log")}, getSegmentElsewhere},
+		{"garbage follows the batches of a loose log", "ab", With{garbageAtEnd, loose("capture.log")}, "salvage loose/capture.log --out-dir OUT"},
+
+		// kafsck doesn't change archives.
+		{"a copy in an archive", "ab", With{Corrupt(0), Copied, Archived}, captureArchiveAgain},
 	}.Check(t, afterCheck)
 }
 
-// kafsck salvage would merge loose logs into one partition, although they may be unrelated.
+// kafsck salvage would merge loose logs into one partition, although they may be unrelated. So the step names one, and says "repeat
+// that" if another loose log is damaged.
 func TestWhenTheStepForALooseLogMustBeRepeated(t *testing.T) {
 	Rows{
-		{"it has two faults", "abc", With{Corrupt(0), garbageAtEnd, loose("a.log")}, ""},
+		{"one loose log has two faults", "abc", With{Corrupt(0), garbageAtEnd, loose("a.log")}, ""},
 		{"another loose log is damaged too", "ab", With{Corrupt(0), Copy("0.log", "../loose/b.log"), loose("a.log"), Given("../loose/a.log", "../loose/b.log")}, "repeat that"},
-		{"the other log is in a partition", "ab", With{Corrupt(0), Copy("t-0", "../u-0"), loose("a.log"), Given("../loose/a.log", "../u-0")}, ""},
+		{"the other damaged log is in a partition", "ab", With{Corrupt(0), Copy("t-0", "../u-0"), loose("a.log"), Given("../loose/a.log", "../u-0")}, ""},
 	}.Check(t, says("repeat that"))
 }
 
-// kafsck salvage copies a batch with a right checksum as it is, unless it decodes the records.
+// kafsck salvage copies a batch with a right checksum as it is, so it needs --decode for an error in the records of such a batch. The
+// result is the flags that salvage gets.
 func TestWhenSalvageMustDecode(t *testing.T) {
 	for _, row := range []struct {
 		code     finding.Code
@@ -236,18 +296,20 @@ func TestWhenSalvageMustDecode(t *testing.T) {
 	}
 }
 
+// kafsck can't repair batches that were pasted as hex, so the user should check the text. The result is the gist of the step.
 func TestTheStepForPastedText(t *testing.T) {
 	pasted := Do(func(c *Cluster) {
 		c.Apply(Write("../pasted.txt", hex.EncodeToString(c.Read(c.Path("0.log")))), Given("../pasted.txt"))
 	})
 	Rows{
-		{"it ends inside a batch", "ab", With{Tear(1), pasted}, "paste all bytes"},
-		{"a batch is damaged", "ab", With{Corrupt(1), pasted}, "check that the"},
-		{"the damage is in a log dir beside it", "ab", With{pasted, Corrupt(0), Stopped, Given(".", "../pasted.txt")}, "repair 0"},
+		{"the text ends inside a batch", "ab", With{Tear(1), pasted}, pasteAllBytes},
+		{"a batch is damaged", "ab", With{Corrupt(1), pasted}, checkPastedText},
+		{"the text is intact, but a given log dir is damaged", "ab", With{pasted, Corrupt(0), Stopped, Given(".", "../pasted.txt")}, "repair 0"},
 	}.Check(t, afterCheck)
 }
 
-// An archiver reads the files of a running broker one after the other, so those of the newest segment may disagree.
+// An archiver reads the files of a running broker one after the other, so those of the newest segment may disagree. The result is the
+// phrase with which the step names that cause, or "" if it doesn't.
 func TestWhenTheStepForAnArchiveBlamesTheCopying(t *testing.T) {
 	Rows{
 		{"the newest index is wrong", "ab", With{wrongIndex("t-0", 0), Archived}, "copy of a running broker"},
@@ -265,24 +327,27 @@ var savedAsUTF16 = Do(func(c *Cluster) {
 	c.Apply(Write("0.log", text))
 })
 
+// The step for a damaged copy offers --baseline to accept the damage, and other alternatives where they can work. It never says to
+// stop a broker. The result lists the phrases that the step has.
 func TestWhatTheStepForACopyAdds(t *testing.T) {
 	Rows{
 		{"a damaged batch", "ab", With{Corrupt(0), copied}, "--baseline"},
-		{"a torn end after intact batches", "ab", With{Tear(1), copied}, "--baseline, original is gone"},
-		{"a torn first batch", "ab", With{Tear(0), copied}, "--baseline"},
-		{"a torn end in an archive", "ab", With{Tear(1), Copied, Archived}, "--baseline"},
+		{"intact batches before a torn end can be salvaged", "ab", With{Tear(1), copied}, "--baseline, original is gone"},
+		{"a torn first batch leaves nothing to salvage", "ab", With{Tear(0), copied}, "--baseline"},
+		{"a torn end in an archive gets no salvage", "ab", With{Tear(1), Copied, Archived}, "--baseline"},
 		{"zeros", "ab", With{Zeros("0.log", 5000), copied}, "--baseline, without the zeros"},
-		{"zeros in an archive", "ab", With{Zeros("0.log", 5000), Copied, Archived}, "--baseline"},
+		{"zeros in an archive get no salvage", "ab", With{Zeros("0.log", 5000), Copied, Archived}, "--baseline"},
 		{"no batch is intact", "a", With{Corrupt(0), copied}, "--baseline, add --from"},
-		{"a directory that its broker has set aside", "ab", With{Corrupt(0), Suffix(Stray, "t-0"), Copied}, "--baseline, no longer serves"},
-		{"another partition is damaged too", "ab", With{Corrupt(0), Copy("t-0", "u-0"), Suffix(Stray, "t-0"), Copied}, "--baseline"},
-		{"a checkpoint beside it is damaged too", "ab", With{Corrupt(0), Copied, Write(LogStarts, "x")}, "--baseline, how to fix the error in"},
-		{"all logs are missing", "ab", With{Remove("0.log"), copied}, "originals are gone too"},
-		{"an index is wrong", "ab", With{wrongIndex("t-0", 0), copied}, ""},
+		{"the damaged directory is a stray", "ab", With{Corrupt(0), Suffix(Stray, "t-0"), Copied}, "--baseline, no longer serves"},
+		{"a stray and a normal partition are damaged", "ab", With{Corrupt(0), Copy("t-0", "u-0"), Suffix(Stray, "t-0"), Copied}, "--baseline"},
+		{"a checkpoint beside the partition is damaged too", "ab", With{Corrupt(0), Copied, Write(LogStarts, "x")}, "--baseline, how to fix the error in"},
+		{"missing logs are to be put back, not accepted", "ab", With{Remove("0.log"), copied}, "originals are gone too"},
+		{"a wrong index is just rebuilt", "ab", With{wrongIndex("t-0", 0), copied}, ""},
 	}.Check(t, says("--baseline", "original is gone", "without the zeros", "add --from", "no longer serves", "how to fix the error in", "originals are gone too", "stop the broker"))
 }
 
-// A command names as few logs as it can, so that the rebuild reads no others.
+// Faulty indexes are rebuilt by a command that names as few logs as it can, so that the rebuild reads no others. It repeats the flags
+// of the check that still matter. The result is the gist of the step.
 func TestTheStepForIndexes(t *testing.T) {
 	wrong := With{Stopped, wrongIndex("t-0", 0)}
 	alsoIn := func(partitions ...string) (changes With) {
@@ -297,58 +362,79 @@ func TestTheStepForIndexes(t *testing.T) {
 		}
 		return changes
 	}
+	// The topic's index.interval.bytes is 0. With otherInterval, only the metadata log in the log dir 1 shows that.
 	interval := With{KRaft(0), TopicConfig("index.interval.bytes", "0"), Write(MetadataDir+"/0.index", ""), Write(MetadataDir+"/0.timeindex", "")}
 	otherInterval := With{Formatted, Broker(1, "a", interval, Voters(1), Remove("t-0"), Checkpointed(None))}
 	Rows{
+		// The command names up to four logs. It names the partition for more, for all its logs, or if a swap is pending.
 		{"one of two segments", "ab|cd", wrong, rebuildInPlace + "0/t-0/0.log"},
 		{"the only segment", "ab", wrong, rebuildInPlace + "0/t-0"},
 		{"a missing index comes along", "ab|cd|e", With{wrong, Remove("2.timeindex")}, rebuildInPlace + "0/t-0/0.log 0/t-0/2.log"},
 		{"four segments", "a|b|c|d|e|f", With{Stopped, without(4)}, rebuildInPlace + "0/t-0/0.log 0/t-0/1.log 0/t-0/2.log 0/t-0/3.log"},
 		{"five segments", "a|b|c|d|e|f", With{Stopped, without(5)}, rebuildInPlace + "0/t-0"},
 		{"a swap is pending", "ab|cd|e", With{wrong, Copy("2.log", "2.log.swap")}, rebuildInPlace + "0/t-0"},
+
+		// For more than three partitions, it names their log dir if the user has given that.
 		{"three partitions", "ab", With{wrong, alsoIn("u-0", "v-0")}, rebuildInPlace + "0/t-0 0/u-0 0/v-0"},
 		{"four partitions", "ab", With{wrong, alsoIn("u-0", "v-0", "w-0")}, rebuildInPlace + "0"},
 		{"four named partitions", "ab", With{wrong, alsoIn("u-0", "v-0", "w-0"), Has("x-0", ""), Given("t-0", "u-0", "v-0", "w-0")}, rebuildInPlace + "0/t-0 0/u-0 0/v-0 0/w-0"},
-		{"four chosen partitions", "ab", With{wrong, alsoIn("t-1", "t-2", "t-3", "u-0"), topic("t")}, rebuildInPlace + "--topic t 0"},
-		{"one chosen partition", "ab", With{wrong, alsoIn("u-0"), topic("t")}, rebuildInPlace + "0/t-0"},
+
+		// It only repeats --topic or --newest if its paths would select more without them.
+		{"--topic chose four partitions", "ab", With{wrong, alsoIn("t-1", "t-2", "t-3", "u-0"), topic("t")}, rebuildInPlace + "--topic t 0"},
+		{"--topic chose one partition", "ab", With{wrong, alsoIn("u-0"), topic("t")}, rebuildInPlace + "0/t-0"},
 		{"the newest segments were chosen", "ab", With{wrong, newest}, rebuildInPlace + "--newest 1 0/t-0"},
-		{"the command names that log", "ab|cd", With{Stopped, wrongIndex("t-0", 2), newest}, rebuildInPlace + "0/t-0/2.log"},
+		{"the newest log is named, which needs no --newest", "ab|cd", With{Stopped, wrongIndex("t-0", 2), newest}, rebuildInPlace + "0/t-0/2.log"},
+
+		// The user has named only an index.
 		{"the index was named", "ab|cd", With{wrong, Given("0.index")}, rebuildInPlace + "0/t-0/0.log"},
-		{"its log has lost records", "abc", With{Stopped, Cut(1), Given("0.index")}, "repair 0"},
+		{"no rebuild brings back records that the log has lost", "abc", With{Stopped, Cut(1), Given("0.index")}, "repair 0"},
+
+		// The new files must go elsewhere.
 		{"the disk is read-only", "ab", With{wrong, readOnly}, "rebuild-index --only-damaged --out-dir OUT 0/t-0"},
+
+		// The command gets --interval if it wouldn't find the topic's setting by itself.
 		{"another node has the topic's interval", "ab", With{wrong, otherInterval}, rebuildInPlace + "--interval 0 0/t-0"},
 		{"another topic needs no such flag", "ab", With{wrong, otherInterval, alsoIn("u-0"), On("1", Topic("u", 0))}, rebuildInPlace + "--interval 0 0/t-0 && kafsck " + rebuildInPlace + "0/u-0"},
-		{"that keeps four partitions from sharing their log dir", "ab", With{wrong, otherInterval, alsoIn("u-0", "v-0", "w-0"), On("1", Topic("u", 0), Topic("v", 0), Topic("w", 0))}, rebuildInPlace + "--interval 0 0/t-0 && kafsck " + rebuildInPlace + "0/u-0 0/v-0 0/w-0"},
-		{"the command gets that node's metadata", "ab", With{wrong, otherInterval, Do(func(c *Cluster) { c.Options.Metadata = c.Path("../1") })}, rebuildInPlace + "--metadata 1 0/t-0"},
-		{"it gets the index size from --config too", "ab", With{wrong, otherInterval, Config("node.id=0 log.index.size.max.bytes=4000", "0")}, rebuildInPlace + "--config server.properties --interval 0 0/t-0"},
-		{"its own metadata has it", "ab", With{wrong, interval, Voters(0)}, rebuildInPlace + "0/t-0"},
-		{"recovery rebuilds it anyway", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
-		{"it was copied out and renamed", "ab", With{wrong, Copy("0.log", "../x/capture.log"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, rebuildInPlace + "x/capture.log"},
-		{"it was copied without its log", "ab", With{Append("0.index", "x"), Remove("0.log"), Copied, Given("0.index")}, "put the missing"},
-		{"no rebuild is possible without the renamed log", "ab", With{Append("0.index", "x"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, "explain index-size"},
+		{"four partitions are named if one needs the flag", "ab", With{wrong, otherInterval, alsoIn("u-0", "v-0", "w-0"), On("1", Topic("u", 0), Topic("v", 0), Topic("w", 0))}, rebuildInPlace + "--interval 0 0/t-0 && kafsck " + rebuildInPlace + "0/u-0 0/v-0 0/w-0"},
+		{"--metadata supplies the interval", "ab", With{wrong, otherInterval, Do(func(c *Cluster) { c.Options.Metadata = c.Path("../1") })}, rebuildInPlace + "--metadata 1 0/t-0"},
+		{"--config supplies only the index size", "ab", With{wrong, otherInterval, Config("node.id=0 log.index.size.max.bytes=4000", "0")}, rebuildInPlace + "--config server.properties --interval 0 0/t-0"},
+		{"the broker's own metadata has the interval", "ab", With{wrong, interval, Voters(0)}, rebuildInPlace + "0/t-0"},
+
+		// Startup makes the rebuild unnecessary.
+		{"recovery after a crash rebuilds the index anyway", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
+
+		// A copied index can only be rebuilt if its log was copied too.
+		{"an index and its log were copied out and renamed", "ab", With{wrong, Copy("0.log", "../x/capture.log"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, rebuildInPlace + "x/capture.log"},
+		{"an index was copied without its log", "ab", With{Append("0.index", "x"), Remove("0.log"), Copied, Given("0.index")}, putLogsBack},
+		{"a renamed index has no log", "ab", With{Append("0.index", "x"), Copy("0.index", "../x/capture.index"), Given("../x/capture.index")}, "explain index-size"},
 	}.Check(t, afterCheck)
 }
 
+// A rebuild in a broker's log dir needs a stopped broker. The step also says if it only creates missing indexes, and if startup would
+// do the same. The result lists the phrases that the step has.
 func TestWhatTheStepForIndexesAdds(t *testing.T) {
 	noTxnIndex := Remove("0.txnindex")
 	Rows{
 		{"an index is wrong", "ab", With{Stopped, wrongIndex("t-0", 0)}, "stop the broker"},
 		{"the .index is missing", "ab", With{Stopped, Remove("0.index")}, "stop the broker, create the missing, startup would also"},
 		{"the .timeindex is missing", "ab", With{Stopped, Remove("0.timeindex")}, "stop the broker, create the missing"},
-		{"it is missing on a read-only disk", "ab", With{Stopped, Remove("0.timeindex"), readOnly}, ""},
-		{"it is missing in a copy", "ab", With{Remove("0.index"), copied}, "create the missing"},
+		{"a .timeindex for a read-only disk is written elsewhere", "ab", With{Stopped, Remove("0.timeindex"), readOnly}, ""},
+		{"the .index of a copy is missing", "ab", With{Remove("0.index"), copied}, "create the missing"},
+
+		// The .txnindex lacks an aborted transaction. That may be right if the start of a copied log is unknown.
 		{"a copy lacks an aborted transaction", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint"), copied}, "DeleteRecords"},
-		{"its epochs show where it starts", "A-", With{noTxnIndex, copied}, ""},
-		{"a broker's log lacks that transaction", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint", LogStarts), Stopped}, "stop the broker"},
+		{"the leader epochs show where the copy starts", "A-", With{noTxnIndex, copied}, ""},
+		{"the log is a broker's", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint", LogStarts), Stopped}, "stop the broker"},
 	}.Check(t, says("stop the broker", "create the missing", "startup would also", "DeleteRecords"))
 }
 
-// The disk may get worse, so this step comes before any other.
+// A disk with a bad sector may get worse, so the step for it comes before any other. A log is salvaged, and an index is rebuilt. The
+// result is the gist of the step.
 func TestTheStepForABadSector(t *testing.T) {
 	for _, row := range []struct{ name, file, want string }{
 		{"in a log", "0.log", "salvage 0/t-0 --out-dir OUT"},
 		{"in an index", "0.index", rebuildInPlace + "0/t-0/0.log"},
-		{"in a snapshot", "2.snapshot", "fix the cause"},
+		{"in a snapshot", "2.snapshot", fixReadError},
 		{"in no file", "9.log", ""},
 	} {
 		c := Changed(t, "ab|cd", Stopped)
@@ -361,11 +447,13 @@ func TestTheStepForABadSector(t *testing.T) {
 	}
 }
 
+// The first log has a bad sector. Salvage gets its partition, or the log alone if the folder has no partition's name. Only a broker's
+// disk is to be replaced afterwards.
 func TestWhatToSaveFromAFailingDisk(t *testing.T) {
 	Rows{
 		{"a broker's partition", "ab", nil, "salvage 0/t-0 --out-dir OUT, then replace the disk"},
-		{"a copy of one", "ab", With{copied}, "salvage 0/t-0 --out-dir OUT"},
-		{"a log in another folder", "ab", With{Rename("t-0", "saved"), Copied, Given("saved")}, "salvage 0/saved/0.log --out-dir OUT"},
+		{"a copy of a partition", "ab", With{copied}, "salvage 0/t-0 --out-dir OUT"},
+		{"a log in a folder without a partition's name", "ab", With{Rename("t-0", "saved"), Copied, Given("saved")}, "salvage 0/saved/0.log --out-dir OUT"},
 	}.Check(t, func(c *Cluster) string {
 		logs, err := filepath.Glob(c.Path("*/0.log"))
 		c.Must(err)
@@ -377,16 +465,17 @@ func TestWhatToSaveFromAFailingDisk(t *testing.T) {
 	})
 }
 
+// A crash only explains the loss of batches that weren't flushed. The result lists the partitions that have lost such an end.
 func TestLogsThatHaveLostTheirEndsInACrash(t *testing.T) {
 	Rows{
 		{"a torn batch", "ab", With{Tear(1), unflushed}, "[0/t-0]"},
 		{"a torn batch after a shutdown", "ab", With{Tear(1), Stopped}, "[]"},
-		{"it has lost flushed records too", "abc", With{Tear(1), Checkpointed(3)}, "[]"},
+		{"the torn log has lost flushed records too", "abc", With{Tear(1), Checkpointed(3)}, "[]"},
 		{"whole batches that were acknowledged", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "[0/t-0]"},
 		{"zeros in place of an unflushed batch", "ab", With{Zero(1), unflushed}, "[0/t-0]"},
 		{"zeros in place of a flushed batch", "ab", With{Zero(1)}, "[]"},
-		{"preallocated zeros", "a", With{Zeros("0.log", 1<<20-573)}, "[]"},
-		{"another fault", "ab", With{Corrupt(0)}, "[]"},
+		{"preallocated zeros fill the log to 1 MiB", "a", With{Zeros("0.log", 1<<20-batchSize)}, "[]"},
+		{"a wrong checksum in an older batch", "ab", With{Corrupt(0)}, "[]"},
 	}.Check(t, func(c *Cluster) string {
 		s, found, _ := check(c, triage.Rules{})
 		return c.Short(fmt.Sprint(triage.LostEnds(s, found)))
@@ -401,30 +490,33 @@ func TestNoEndIsLostWithoutAStore(t *testing.T) {
 	}
 }
 
+// A KRaft broker's partitions are assigned by its node id, so a damaged meta.properties hides whether some are missing. The result
+// lists the phrases with which the run says so, and is "" if it has nothing to say.
 func TestUncheckedPartitions(t *testing.T) {
 	damaged := With{KRaft(0), Write("meta.properties", "version=x")}
 	Rows{
 		{"meta.properties is intact", "a", With{KRaft(0)}, ""},
-		{"it is damaged", "a", damaged, "whether partitions are missing"},
-		{"the directory has none", "a", With{KRaft(0), Remove("meta.properties")}, ""},
-		{"a listed partition is gone too", "a", With{damaged, Remove("t-0")}, "whether partitions are missing, such as t-0"},
-		{"ZooKeeper needs no id for that", "a", With{Write("meta.properties", "version=x"), Config("broker.id=0 zookeeper.connect=h:1", "0")}, ""},
+		{"meta.properties is damaged", "a", damaged, "whether partitions are missing"},
+		{"the directory has no meta.properties", "a", With{KRaft(0), Remove("meta.properties")}, ""},
+		{"a partition in the checkpoints is gone too", "a", With{damaged, Remove("t-0")}, "whether partitions are missing, such as t-0"},
+		{"with ZooKeeper, the check needs no node id", "a", With{Write("meta.properties", "version=x"), Config("broker.id=0 zookeeper.connect=h:1", "0")}, ""},
 		{"only a partition was named", "a", With{damaged, Given("t-0")}, ""},
 	}.Check(t, func(c *Cluster) string {
 		return Phrases(triage.UncheckedPartitions(c.Open()), "whether partitions are missing", "such as t-0")
 	})
 }
 
-// The log has a damaged batch, which is an error.
+// The log has a damaged batch, which is an error. --ignore hides the findings with a code, but the run says that it has hidden errors.
+// The result is whether the finding is "shown" or hidden, and "absent" if an ignored code matches no finding.
 func TestWhatTheRulesHide(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		rules triage.Rules
 		want  string
 	}{
-		{"nothing", triage.Rules{}, "shown"},
-		{"the error", triage.Rules{Ignore: []finding.Code{finding.BatchCRCMismatch}}, "hidden errors"},
-		{"a code that no finding has", triage.Rules{Ignore: []finding.Code{finding.LogGarbage}}, "shown, absent"},
+		{"nothing is ignored", triage.Rules{}, "shown"},
+		{"the error is ignored", triage.Rules{Ignore: []finding.Code{finding.BatchCRCMismatch}}, "hidden errors"},
+		{"a code that no finding has is ignored", triage.Rules{Ignore: []finding.Code{finding.LogGarbage}}, "shown, absent"},
 	} {
 		_, found, result := check(Changed(t, "ab", Stopped, Corrupt(0)), row.rules)
 		got := Those(If(found != nil, "shown"), If(!result.Tally.AfterTable(false).IsZero(), "hidden errors"), If(len(result.Absent) > 0, "absent"))
@@ -460,6 +552,8 @@ func at(c *Cluster, code finding.Code, severity finding.Severity, file string) *
 	return &f
 }
 
+// A dump advises about damage as a check does. It only gives its own hint, here "read the rest", if there is no damage and the run
+// hasn't failed. The result is the gist of the step.
 func TestTheStepAfterADump(t *testing.T) {
 	c := Changed(t, "ab", Stopped)
 	damage := []*finding.Finding{at(c, finding.BatchCRCMismatch, finding.Error, "0.log")}
@@ -468,9 +562,9 @@ func TestTheStepAfterADump(t *testing.T) {
 		end  triage.DumpEnd
 		want string
 	}{
-		"nothing is wrong":        {triage.DumpEnd{IfUndamaged: hint}, "read the rest"},
-		"it has met damage":       {triage.DumpEnd{IfUndamaged: hint, Findings: damage}, "repair 0"},
-		"it has printed an error": {triage.DumpEnd{IfUndamaged: hint, HasFailed: true, PrintedError: true}, ""},
+		"nothing is wrong":              {triage.DumpEnd{IfUndamaged: hint}, "read the rest"},
+		"the dump has met damage":       {triage.DumpEnd{IfUndamaged: hint, Findings: damage}, "repair 0"},
+		"the dump has printed an error": {triage.DumpEnd{IfUndamaged: hint, HasFailed: true, PrintedError: true}, ""},
 	} {
 		if got := gist(c, row.end.Next(c.Open())); got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
@@ -478,7 +572,8 @@ func TestTheStepAfterADump(t *testing.T) {
 	}
 }
 
-// The copy lacks a log. A dump is no check, so it only advises about that if nothing else explains why it fails.
+// The copy lacks a log. A dump is no check, so it only advises about that if nothing else explains why it fails. The result is the
+// gist of the step.
 func TestWhenADumpAdvisesAboutAMissingLog(t *testing.T) {
 	c := Changed(t, "ab|c", Remove("2.log"), copied)
 	c.Options.Scope = store.Scope{Logs: true, Selects: true}
@@ -486,9 +581,9 @@ func TestWhenADumpAdvisesAboutAMissingLog(t *testing.T) {
 		end  triage.DumpEnd
 		want string
 	}{
-		"it fails without an error": {triage.DumpEnd{HasFailed: true}, "put the missing"},
-		"it has printed an error":   {triage.DumpEnd{HasFailed: true, PrintedError: true}, ""},
-		"it doesn't fail":           {triage.DumpEnd{}, ""},
+		"the dump fails without an error": {triage.DumpEnd{HasFailed: true}, putLogsBack},
+		"the dump has printed an error":   {triage.DumpEnd{HasFailed: true, PrintedError: true}, ""},
+		"the dump doesn't fail":           {triage.DumpEnd{}, ""},
 	} {
 		if got := gist(c, row.end.Next(c.Open())); got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
@@ -496,6 +591,8 @@ func TestWhenADumpAdvisesAboutAMissingLog(t *testing.T) {
 	}
 }
 
+// After the replay of an internal topic, damage leads to status, which gets each partition once, or else the archive. The result is
+// the gist of the step.
 func TestTheStepAfterAReplay(t *testing.T) {
 	c := Changed(t, "ab")
 	damage := at(c, finding.BatchCRCMismatch, finding.Error, "0.log")
@@ -505,10 +602,10 @@ func TestTheStepAfterAReplay(t *testing.T) {
 		archives []string
 		want     string
 	}{
-		"a note":               {findings{at(c, finding.OffsetGap, finding.Info, "0.log")}, nil, ""},
-		"an unread file":       {findings{at(c, finding.IOError, finding.Error, "0.log")}, nil, ""},
-		"two damaged batches":  {findings{damage, damage}, nil, "status --full 0/t-0"},
-		"damage in an archive": {findings{damage}, []string{c.Path("../a.tar")}, "status --full a.tar"},
+		"a note is no damage":         {findings{at(c, finding.OffsetGap, finding.Info, "0.log")}, nil, ""},
+		"an unread file is no damage": {findings{at(c, finding.IOError, finding.Error, "0.log")}, nil, ""},
+		"two damaged batches":         {findings{damage, damage}, nil, "status --full 0/t-0"},
+		"damage in an archive":        {findings{damage}, []string{c.Path("../a.tar")}, "status --full a.tar"},
 	} {
 		if got := gist(c, triage.AfterDamagedReplay(row.found, row.archives, "")); got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
@@ -516,7 +613,8 @@ func TestTheStepAfterAReplay(t *testing.T) {
 	}
 }
 
-// These findings are made by hand, because the situations that cause them take large logs or remote storage.
+// Each row has one finding with a step of its own, and the result is the gist of that step. The findings are made by hand, because the
+// situations that cause them take large logs or remote storage.
 func TestTheStepForSingleFindings(t *testing.T) {
 	const remote = "../store/t-0-BwAAAAAAAAAAAAAAAAAAAA/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA"
 	uploaded := With{Copy("0.log", remote+".log"), Copy("0.index", remote+".index"), Given(filepath.Dir(remote))}
@@ -531,19 +629,28 @@ func TestTheStepForSingleFindings(t *testing.T) {
 		detail   finding.Detail
 		want     string
 	}{
-		{"timestamps in seconds", nil, finding.TimestampUnit, finding.Info, "0.log", finding.Detail{}, "make the producer"},
-		{"the baseline has them", nil, finding.TimestampUnit, finding.Info, "0.log", known, ""},
+		// A few notes have a step, unless the baseline has them or the step is impossible.
+		{"timestamps in seconds", nil, finding.TimestampUnit, finding.Info, "0.log", finding.Detail{}, sendMilliseconds},
+		{"the baseline has those timestamps", nil, finding.TimestampUnit, finding.Info, "0.log", known, ""},
 		{"the baseline has a sparse index", nil, finding.IndexSparse, finding.Info, "0.index", known, ""},
 		{"a sparse index is read-only", With{readOnly}, finding.IndexSparse, finding.Info, "0.index", finding.Detail{}, ""},
+
+		// A rebuild would hide that a batch may have wrong offsets, but a wrong .txnindex shows aborted records.
 		{"an entry may show a moved batch", nil, finding.IndexOffsetMismatch, finding.Error, "0.index", movedBatch, "compare 0/t-0 OTHER-DIR"},
 		{"a .txnindex must be rebuilt anyway", With{Stopped}, finding.TxnIndexMismatch, finding.Error, "0.txnindex", movedBatch, rebuildInPlace + "0/t-0"},
+
+		// A warning only leads to status if a broker loads the files.
 		{"a warning puts records at risk", nil, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "status 0"},
-		{"no broker loads that copy", With{copied}, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "explain segments-truncated"},
-		{"a copy has an orphan", With{copied}, finding.FileOrphan, finding.Warning, "0.index", finding.Detail{}, "put the missing"},
+		{"the same warning in a copy", With{copied}, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "explain segments-truncated"},
+		{"a copy has an orphan", With{copied}, finding.FileOrphan, finding.Warning, "0.index", finding.Detail{}, putLogsBack},
+
+		// A log dir inside another one wasn't checked.
 		{"a log dir is in a log dir", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.IOError, finding.Error, "inner", finding.Detail{}, "sanity-check 0/inner"},
-		{"it has an unknown format", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.Unsupported, finding.Error, "inner", finding.Detail{}, "explain unsupported"},
+		{"the inner log dir has an unknown format", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.Unsupported, finding.Error, "inner", finding.Detail{}, "explain unsupported"},
+
+		// kafsck changes nothing in a folder of remote segments.
 		{"a remote index", uploaded, finding.IndexSize, finding.Error, remote + ".index", finding.Detail{}, "rebuild-index --only-damaged --out-dir OUT store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
-		{"a remote log", uploaded, finding.BatchCRCMismatch, finding.Error, remote + ".log", finding.Detail{}, "download the files"},
+		{"a remote log", uploaded, finding.BatchCRCMismatch, finding.Error, remote + ".log", finding.Detail{}, downloadSegmentAgain},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := Changed(t, "ab", row.changes)

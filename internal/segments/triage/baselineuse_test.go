@@ -10,6 +10,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
+// The baseline has a damaged log, a damaged index and a note. A known fault is only reported as gone if the run has checked its file
+// and found no fault there. The result names those files. It adds "unused" if no known finding has matched, then "outside" if one of
+// them is outside the run's paths, and then the other path under which the run has found that fault.
 func TestWhatBecomesOfABaseline(t *testing.T) {
 	at := func(code finding.Code, file string) *finding.Finding {
 		f := sample(code)
@@ -29,16 +32,16 @@ func TestWhatBecomesOfABaseline(t *testing.T) {
 		run    extentOfRun
 		found  findings
 		ignore finding.Code
-		want   string // the names of the files that are gone, or why nothing has matched
+		want   string
 	}{
 		{"all are still there", all, findings{log, index}, "", ""},
 		{"one was repaired", all, findings{log}, "", "0.index"},
 		{"both were repaired", all, nil, "", "0.log 0.index unused"},
 		{"the working directory", extentOfRun{paths: []string{"."}}, findings{log}, "", "0.index"},
-		{"one is only hidden", all, findings{log, index}, index.Code, ""},
+		{"the index's fault is only hidden", all, findings{log, index}, index.Code, ""},
 		{"the damage looks different", all, findings{at(finding.LogGarbage, log.File), index}, "", ""},
 		{"the index's log is unreadable", all, findings{log, at(finding.IOError, "in/b-0/0.log")}, "", ""},
-		{"its directory is unreadable", all, findings{log, at(finding.IOError, "in/b-0")}, finding.IOError, ""},
+		{"the index's directory is unreadable", all, findings{log, at(finding.IOError, "in/b-0")}, finding.IOError, ""},
 		{"new damage elsewhere", all, findings{log, at(finding.LogGarbage, "in/d-0/0.log")}, "", "0.index"},
 		{"a copy of the log has the same damage", all, findings{log, index, at(log.Code, "in/d-0/0.log")}, "", ""},
 		{"only one partition was named", extentOfRun{paths: []string{"in/a-0"}}, findings{log}, "", ""},
@@ -50,8 +53,8 @@ func TestWhatBecomesOfABaseline(t *testing.T) {
 		{"an absolute path", extentOfRun{paths: []string{"/in"}}, findings{at(log.Code, "/"+log.File)}, "", "unused outside /in/a-0/0.log"},
 		{"another working directory", extentOfRun{paths: []string{"."}}, findings{at(log.Code, "a-0/0.log")}, "", "unused outside a-0/0.log"},
 		{"a bundle", extentOfRun{}, nil, "", "unused"},
-		{"an archive around it wasn't read", all, findings{log, at(finding.FileUnread, "in/b-0")}, finding.FileUnread, ""},
-		{"a new note beside it", all, findings{log, &otherNote}, "", "0.index"},
+		{"an archive around the index wasn't read", all, findings{log, at(finding.FileUnread, "in/b-0")}, finding.FileUnread, ""},
+		{"a new note is beside the repaired index", all, findings{log, &otherNote}, "", "0.index"},
 		{"headers are enough for an index", extentOfRun{paths: all.paths, depth: sanity.Headers}, findings{log}, "", "0.index"},
 		{"the chosen topic is somewhere else", extentOfRun{paths: []string{"other"}, filter: logdir.Filter{Topic: "b"}}, findings{log}, "", ""},
 	} {

@@ -17,10 +17,19 @@ import (
 var (
 	// hasLogsOpen is a running broker that has all logs of t-0 open.
 	hasLogsOpen = RunningWith("t-0/*.log")
-	deleted     = With{hasLogsOpen, Remove("2.log")}
+	// deleted is such a broker after somebody has deleted 2.log.
+	deleted = With{hasLogsOpen, Remove("2.log")}
 )
 
-// rescue names the parts of the step for deleted logs, which comes before any advice that stops the broker.
+// rescue lists the phrases of the step for deleted logs, which comes before any advice that stops the broker. The result is "" if
+// there is no such step.
+//
+//	start the rescue     the broker has, or may have, the last copy of a log open
+//	seems to be gone     kafsck can't see the open files, and infers the deletion from a loss
+//	on purpose           the operator may have deleted the oldest logs to make room
+//	whatever wrote       a file such as 2.log.gz has replaced the log
+//	move the files back  the broker has the log open in another place
+//	check its own files  the log may only be missing from an archive
 func rescue(findings func(*Cluster) []*finding.Finding) func(*Cluster) string {
 	return func(c *Cluster) string {
 		s := c.Open()
@@ -29,27 +38,31 @@ func rescue(findings func(*Cluster) []*finding.Finding) func(*Cluster) string {
 	}
 }
 
-// The loss of the oldest segments looks like retention, so no finding needs to show it.
+// Stopping a broker destroys the deleted logs that it has open, so they need a rescue even without a finding. For example, the loss of
+// the oldest segments looks like retention. See rescue for the result.
 func TestDeletedLogsWithoutAFinding(t *testing.T) {
 	Rows{
 		{"no log is deleted", "ab|cd|e", With{hasLogsOpen}, ""},
 		{"the broker has a deleted log open", "ab|cd|e", deleted, "start the rescue"},
-		{"it is the oldest one", "ab|cd|e", With{hasLogsOpen, Remove("0.log")}, "start the rescue, on purpose"},
-		{"a program has compressed it", "ab|cd|e", With{deleted, Write("2.log.gz", "x")}, "start the rescue, whatever wrote"},
-		{"it has compressed another log", "ab|cd|e", With{deleted, Write("0.log.gz", "x")}, "start the rescue"},
-		{"it has compressed that of a second partition", "ab|cd|e", With{Has("u-0", "a"), RunningWith("?-0/*.log"), Remove("2.log", "u-0/0.log"), Write("u-0/0.log.gz", "x")}, "start the rescue, whatever wrote"},
+		{"the deleted log is the oldest one", "ab|cd|e", With{hasLogsOpen, Remove("0.log")}, "start the rescue, on purpose"},
+		{"a program has compressed the deleted log", "ab|cd|e", With{deleted, Write("2.log.gz", "x")}, "start the rescue, whatever wrote"},
+		{"the compressed file is of another log", "ab|cd|e", With{deleted, Write("0.log.gz", "x")}, "start the rescue"},
+		{"a second partition's deleted log was compressed", "ab|cd|e", With{Has("u-0", "a"), RunningWith("?-0/*.log"), Remove("2.log", "u-0/0.log"), Write("u-0/0.log.gz", "x")}, "start the rescue, whatever wrote"},
 		{"the whole directory is gone", "ab|cd|e", With{Has("u-0", "a"), hasLogsOpen, Remove("t-0")}, "start the rescue"},
-		{"a complete copy has replaced it", "ab|cd|e", With{hasLogsOpen, Copy("2.log", "../x"), Rename("../x", "2.log")}, ""},
+		{"a complete copy has replaced the deleted log", "ab|cd|e", With{hasLogsOpen, Copy("2.log", "../x"), Rename("../x", "2.log")}, ""},
 		{"only another partition was named", "ab|cd|e", With{Has("u-0", "a"), deleted, Given("u-0")}, ""},
+
+		// The whole log dir is empty or gone.
 		{"the log dir was wiped", "ab|cd|e", With{hasLogsOpen, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
-		{"it was removed altogether", "ab|cd|e", With{hasLogsOpen, Remove(".")}, "start the rescue"},
-		{"the system doesn't show what its broker has open", "ab|cd|e", With{Running, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
-		{"its logs were only moved away", "ab|cd|e", With{hasLogsOpen, Rename("t-0", "../t-0"), Remove("*-checkpoint", "meta.properties")}, ""},
+		{"the log dir was removed", "ab|cd|e", With{hasLogsOpen, Remove(".")}, "start the rescue"},
+		{"the system doesn't show what the broker has open", "ab|cd|e", With{Running, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
+		{"the logs were only moved away", "ab|cd|e", With{hasLogsOpen, Rename("t-0", "../t-0"), Remove("*-checkpoint", "meta.properties")}, ""},
 		{"a stopped broker's log dir was wiped", "ab|cd|e", With{Remove("*")}, ""},
 	}.Check(t, rescue(func(*Cluster) []*finding.Finding { return nil }))
 }
 
-// The finding says that the offsets 2 and 3 are missing, and that the log 2 doesn't exist.
+// A finding says that the offsets 2 and 3 are missing. That calls for a rescue if a running broker has their deleted log open, or if
+// kafsck can't rule that out. See rescue for the result.
 func TestDeletedLogsWithALoss(t *testing.T) {
 	loss := func(severity finding.Severity, file string, position int64) func(*Cluster) []*finding.Finding {
 		return func(c *Cluster) []*finding.Finding {
@@ -62,55 +75,61 @@ func TestDeletedLogsWithALoss(t *testing.T) {
 		}
 	}
 	Rows{
+		// The finding says that 2.log doesn't exist.
 		{"the broker has the log open", "ab|cd|e", With{Has("u-0", "a"), deleted, Given("u-0")}, "start the rescue"},
 		{"the broker is stopped", "ab|cd|e", With{Remove("2.log")}, ""},
-		{"it doesn't have the log open", "ab|cd|e", With{Remove("2.log"), hasLogsOpen}, ""},
-		{"the system doesn't show what it has open", "ab|cd|e", With{Remove("2.log"), Running}, "start the rescue, seems to be gone"},
+		{"the running broker doesn't have the log open", "ab|cd|e", With{Remove("2.log"), hasLogsOpen}, ""},
+		{"the system doesn't show what the broker has open", "ab|cd|e", With{Remove("2.log"), Running}, "start the rescue, seems to be gone"},
 		{"the log is back in its place", "ab|cd|e", With{hasLogsOpen}, ""},
 		{"somebody has moved the log", "ab|cd|e", With{hasLogsOpen, Mkdir("../x"), Rename("2.log", "../x/2.log")}, "move the files back"},
-		{"an archive of the running broker lacks it", "ab|cd|e", With{Remove("2.log"), Packed()}, "start the rescue, seems to be gone"},
+		{"an archive of the running broker lacks the log", "ab|cd|e", With{Remove("2.log"), Packed()}, "start the rescue, seems to be gone"},
 		{"the archive lacks the directory", "ab|cd|e", With{Has("u-0", "a"), Remove("t-0"), Packed()}, "start the rescue"},
-		{"that archive is of a stopped broker", "ab|cd|e", With{Has("u-0", "a"), Remove("t-0"), Stopped, Archived}, ""},
+		{"an archive of a stopped broker lacks the directory", "ab|cd|e", With{Has("u-0", "a"), Remove("t-0"), Stopped, Archived}, ""},
 		{"the archiver may have skipped all files", "ab|cd|e", With{Remove("t-0/*"), Packed()}, "check its own files"},
 	}.Check(t, rescue(loss(finding.Error, "2.log", -1)))
+	// The same finding is a warning, and then a note.
 	Rows{{"the loss in an archive is only possible", "ab|cd|e", With{Remove("2.log"), Packed()}, "check its own files"}}.Check(t, rescue(loss(finding.Warning, "2.log", -1)))
-	Rows{{"it is only a note", "ab|cd|e", With{Remove("2.log"), Packed()}, ""}}.Check(t, rescue(loss(finding.Info, "2.log", -1)))
+	Rows{{"the loss is only a note", "ab|cd|e", With{Remove("2.log"), Packed()}, ""}}.Check(t, rescue(loss(finding.Info, "2.log", -1)))
 	Rows{
-		{"the log before them was cut", "ab..|e", With{Packed()}, ""},
+		// The finding says that 0.log ends too early.
+		{"an archive has a cut log, but lacks none", "ab..|e", With{Packed()}, ""},
 		{"a log for the range exists", "ab|cd|e", With{Packed()}, ""},
 		{"a running broker has the cut log open", "ab..|e", With{hasLogsOpen}, ""},
-		{"it may have a deleted original open instead", "ab..|e", With{Running}, "start the rescue, seems to be gone"},
+		{"the broker may have a deleted original open instead", "ab..|e", With{Running}, "start the rescue, seems to be gone"},
 		{"the range begins with a deleted log", "ab|cd|e", With{Remove("2.log"), Packed()}, "start the rescue, seems to be gone"},
 		{"the range ends with a deleted log", "ab.|d|e", With{Remove("3.log"), Packed()}, "start the rescue, seems to be gone"},
 		{"a later log is deleted", "ab..|e|f", With{Remove("4.log"), Packed()}, ""},
 		{"an earlier log is deleted", "a|b..|e", With{Remove("1.log"), Packed()}, ""},
-	}.Check(t, rescue(loss(finding.Error, "0.log", 573)))
+	}.Check(t, rescue(loss(finding.Error, "0.log", batchSize)))
 }
 
-// The system doesn't show what the broker has open, so the finding decides.
+// The system doesn't show what the broker has open, so any new finding that suggests a deleted log calls for a rescue. The result is
+// "" for any other step.
 func TestWhichFindingsCallForARescue(t *testing.T) {
 	reportedRows{
 		{"a missing log", With{Running, Remove("0.log")}, reports{fault(finding.RecordsMissing, "0.log")}, "start the rescue"},
 		{"the baseline has that loss", With{Running, Remove("0.log")}, reports{fault(finding.RecordsMissing, "0.log").with(finding.Detail{Baseline: true})}, ""},
 		{"the newest indexes have no log", With{Running, Remove("2.log")}, reports{warning(finding.FileOrphan, "2.index")}, "start the rescue"},
-		{"older ones can outlive their log", With{Running, Remove("0.log")}, reports{warning(finding.FileOrphan, "0.index")}, ""},
-		{"an archive has an emptied log", With{Empty("0.log"), Packed()}, reports{fault(finding.RecordsMissing, "../packed.tar/0/t-0/0.log").atByte(0)}, ""},
+		{"older indexes can outlive their log", With{Running, Remove("0.log")}, reports{warning(finding.FileOrphan, "0.index")}, ""},
+		{"an emptied log in an archive wasn't deleted", With{Empty("0.log"), Packed()}, reports{fault(finding.RecordsMissing, "../packed.tar/0/t-0/0.log").atByte(0)}, ""},
 	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "start the rescue") })
 }
 
-// The finding says that 0.log ends too early. The caller names no log dir whose broker should be examined.
+// The finding says that 0.log ends too early. That calls for a rescue if the file is a copy that somebody has put back, while the
+// broker writes to the deleted original. The caller names no log dir whose broker should be examined.
 func TestALogThatMayHaveBeenPutBack(t *testing.T) {
 	putBack := With{Copy("0.log", "../x"), Rename("../x", "0.log"), Cut(1)}
 	Rows{
 		{"the broker writes to the deleted original", "ab", With{hasLogsOpen, putBack}, "start the rescue"},
 		{"only another log is deleted", "ab|c", With{hasLogsOpen, Cut(1), Remove("2.log")}, ""},
 	}.Check(t, func(c *Cluster) string {
-		cut := findingsOf(c, reports{fault(finding.RecordsMissing, "0.log").atByte(573)})
+		cut := findingsOf(c, reports{fault(finding.RecordsMissing, "0.log").atByte(batchSize)})
 		return Phrases(wording(triage.ForDeletedLog(c.Open(), nil, cut)), "start the rescue")
 	})
 }
 
-// A copy that cp -al has made shares .lock with the log dir, so it seems to have a running broker too.
+// A copy that cp -al has made shares .lock with the log dir, so it seems to have a running broker too. If only the copy lacks a log,
+// the step is a new copy "without hard links". A rescue must name the broker's own log dir.
 func TestTheStepForAHardLinkedCopy(t *testing.T) {
 	linked := Do(func(c *Cluster) {
 		c.Apply(Copy(".", "../copy"), Remove("../copy/.lock", "../copy/t-0/0.log"), Given("../copy"))
@@ -128,7 +147,9 @@ func TestTheStepForAHardLinkedCopy(t *testing.T) {
 	})
 }
 
-// The list has a damaged batch in t-0, a loss in u-0 and a loss in t-0. The result is the file of its first fault.
+// If the next step is a rescue, the loss of the deleted log moves to the front of the faults, or the first loss if that log is
+// unknown. The list has a damaged batch in t-0, a loss in u-0 and a loss in t-0. The result is the file of the fault that ends up
+// first.
 func TestWhichFaultComesFirstBesideADeletedLog(t *testing.T) {
 	Rows{
 		{"the broker has the deleted log of t-0 open", "ab|cd|e", deleted, "0/t-0/2.log"},
@@ -145,10 +166,12 @@ func TestWhichFaultComesFirstBesideADeletedLog(t *testing.T) {
 	})
 }
 
+// A command that needs a stopped broker first suggests a rescue of its deleted logs. The result has the partitions with such logs, and
+// whether there is a step.
 func TestBeforeStoppingABroker(t *testing.T) {
 	Rows{
-		{"it has a deleted log open", "ab|cd|e", deleted, "[t-0] true"},
-		{"it has none", "ab|cd|e", With{hasLogsOpen}, "[] false"},
+		{"the broker has a deleted log open", "ab|cd|e", deleted, "[t-0] true"},
+		{"no log is deleted", "ab|cd|e", With{hasLogsOpen}, "[] false"},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		return fmt.Sprint(triage.WithDeletedLogs(s), !triage.BeforeStoppingBroker(s).IsZero())

@@ -26,7 +26,8 @@ func TestABaselineHasTheFindingsOfAllItsFiles(t *testing.T) {
 	}
 }
 
-// The baseline has one finding, but the log dir is intact now.
+// The baseline has one finding, but the log dir is intact now. An error or a warning is then reported as gone, unless it only said
+// that a file wasn't checked. The result lists the file and the code of what is gone.
 func TestWhichKnownFindingsAreReportedAsGone(t *testing.T) {
 	damage := fault(finding.BatchCRCMismatch, "0.log")
 	for _, row := range []struct {

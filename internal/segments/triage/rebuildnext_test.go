@@ -38,39 +38,49 @@ func afterRebuild(o rebuild.Options) func(*Cluster) string {
 	return func(c *Cluster) string { return gist(c, stepAfterRebuild(c, o)) }
 }
 
+// A dry run of rebuild-index suggests the command that writes the needed files, unless a rebuild isn't the remedy. The result is the
+// gist of the step. It lacks flags such as --topic, because the caller supplies those.
 func TestTheStepAfterADryRun(t *testing.T) {
 	wrong := With{Stopped, wrongIndex("t-0", 0)}
 	Rows{
 		{"nothing is damaged", "ab|cd", With{Stopped}, ""},
+
+		// The command names the affected logs of a single partition, and otherwise the user's paths.
 		{"an index is wrong", "ab|cd", wrong, rebuildInPlace + "0/t-0/0.log"},
-		{"two partitions have one", "ab|cd", With{wrong, Has("u-0", "ab"), wrongIndex("u-0", 0)}, rebuildInPlace + "0"},
+		{"two partitions have a wrong index", "ab|cd", With{wrong, Has("u-0", "ab"), wrongIndex("u-0", 0)}, rebuildInPlace + "0"},
 		{"a topic was chosen", "ab|cd", With{wrong, topic("t")}, rebuildInPlace + "0"},
 		{"two of three logs were named", "ab|cd|e", With{wrong, Given("0.log", "2.log")}, rebuildInPlace + "0/t-0/0.log 0/t-0/2.log"},
 		{"the disk is read-only", "ab", With{wrong, readOnly}, "rebuild-index --only-damaged --out-dir OUT 0/t-0"},
-		{"it is in an archive", "ab", With{wrong, Archived}, "run kafsck rebuild-index"},
-		{"recovery rebuilds it", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
+		{"the wrong index is in an archive", "ab", With{wrong, Archived}, rebuildOwnFiles},
+
+		// After a crash, startup rebuilds the newest indexes, so status says whether it is safe.
+		{"recovery rebuilds the wrong index", "ab", With{wrongIndex("t-0", 0)}, "status 0"},
 		{"a crash has torn the log", "ab", With{Tear(1), unflushed}, "status 0"},
-		{"a crash has zeroed its end", "ab", With{Zero(1), unflushed}, "status 0"},
+		{"a crash has zeroed the end of the log", "ab", With{Zero(1), unflushed}, "status 0"},
+
+		// No rebuild fixes a fault of the log.
 		{"a log is damaged", "ab|cd", With{Stopped, Corrupt(0)}, "repair 0"},
 		{"a log has lost records", "abc|d", With{Stopped, Cut(1)}, "repair 0"},
-		{"the release is too old", "ab", With{Stopped, Release(0, 10)}, "install the Kafka"},
-		{"a copy lacks an empty log", "", With{Remove("0.log"), copied}, "put the missing"},
+		{"the release is too old", "ab", With{Stopped, Release(0, 10)}, installNewerKafka},
+		{"a copy lacks an empty log", "", With{Remove("0.log"), copied}, putLogsBack},
 	}.Check(t, afterRebuild(rebuild.Options{}))
 	Rows{
 		{"a snapshot is missing", "a*|c", With{Stopped, Remove("2.snapshot")}, "rebuild-index --in-place 0"},
-		{"it is missing on a read-only disk", "a*|c", With{Stopped, Remove("2.snapshot"), readOnly}, "rebuild-index --out-dir OUT 0"},
+		{"a snapshot is missing on a read-only disk", "a*|c", With{Stopped, Remove("2.snapshot"), readOnly}, "rebuild-index --out-dir OUT 0"},
 	}.Check(t, afterRebuild(rebuild.Options{Snapshots: true}))
 	Rows{
 		{"only damaged snapshots are wanted", "a*|c", With{Stopped, Append("2.snapshot", "x")}, rebuildInPlace + "0"},
 	}.Check(t, afterRebuild(rebuild.Options{Snapshots: true, OnlyDamaged: true}))
 }
 
+// After a rebuild in place, the step checks the result: status for a broker's whole log dir, and sanity-check if there are only
+// copies. After --out-dir, the originals still need the rebuild. The result is the gist of the step.
 func TestTheStepAfterWritingIndexes(t *testing.T) {
 	wrong := With{Stopped, wrongIndex("t-0", 0)}
 	second := With{Has("u-0", "ab"), wrongIndex("u-0", 0)}
 	Rows{
 		{"in a log dir", "ab", wrong, "status 0"},
-		{"in two of its partitions", "ab", With{wrong, second, Has("v-0", ""), Given("t-0", "u-0")}, "status 0"},
+		{"in two named partitions of a log dir", "ab", With{wrong, second, Has("v-0", ""), Given("t-0", "u-0")}, "status 0"},
 		{"in a named log", "ab|cd", With{wrong, Given("0.log")}, "status 0"},
 		{"in a log dir and a copy", "ab", With{wrong, Copy("t-0", "../x/u-0"), Given(".", "../x/u-0")}, "status 0 x/u-0"},
 		{"in a copy", "ab", With{wrongIndex("t-0", 0), Copied}, "sanity-check 0/t-0"},
@@ -82,10 +92,12 @@ func TestTheStepAfterWritingIndexes(t *testing.T) {
 	Rows{{"after a quick run", "ab", With{Stopped, Remove("0.index")}, "status --quick 0"}}.Check(t, afterRebuild(rebuild.Options{InPlace: true, OnlyDamaged: true, Quick: true}))
 	Rows{
 		{"to another directory", "ab", wrong, rebuildInPlace + "0/t-0"},
-		{"that directory has the file", "ab", With{wrong, Write("../out/t-0/0.index", "x")}, "repeat the command"},
+		{"the output directory already has the file", "ab", With{wrong, Write("../out/t-0/0.index", "x")}, useNewOutDir},
 	}.Check(t, afterRebuild(rebuild.Options{OutDir: "out"}))
 }
 
+// The wording of the step fits what the run has found: whether all needed indexes are only missing, whether the originals are yet to
+// be replaced, and which limit an index exceeds. The result lists the phrases that the step has.
 func TestWhatTheStepAfterARebuildSays(t *testing.T) {
 	phrases := func(o rebuild.Options) func(*Cluster) string {
 		return func(c *Cluster) string {
@@ -95,23 +107,25 @@ func TestWhatTheStepAfterARebuildSays(t *testing.T) {
 	wrong := With{Stopped, wrongIndex("t-0", 0)}
 	Rows{
 		{"an index is missing", "ab", With{Stopped, Remove("0.index")}, "create the missing"},
-		{"another one is wrong", "ab", With{wrong, Remove("0.timeindex")}, ""},
+		{"one index is missing, and another is wrong", "ab", With{wrong, Remove("0.timeindex")}, ""},
 	}.Check(t, phrases(rebuild.Options{}))
 	Rows{
 		{"the new files are elsewhere", "ab", wrong, "replace the originals"},
 		{"the originals are read-only", "ab", With{wrong, readOnly}, "once its disk is writable"},
 	}.Check(t, phrases(rebuild.Options{OutDir: "out"}))
 	Rows{
-		{"a snapshot is no index", "a*|c", With{Stopped, Remove("2.snapshot")}, ""},
+		{"a missing snapshot isn't called a missing index", "a*|c", With{Stopped, Remove("2.snapshot")}, ""},
 	}.Check(t, phrases(rebuild.Options{Snapshots: true, OnlyDamaged: true}))
 	tooSmall := With{Stopped, KRaft(0), TopicConfig("index.interval.bytes", "0")}
 	Rows{
+		// 24 bytes hold three entries of an .index, and this log needs more.
 		{"the topic's limit is too small", "abcdef", With{tooSmall, TopicConfig("segment.index.bytes", "24"), Given("t-0")}, "add --only-damaged"},
 		{"the flag's limit is too small", "abcdef", With{tooSmall, Given("t-0"), Do(func(c *Cluster) { c.Options.TopicFlags.MaxIndexSize = new(int64(24)) })}, "larger --max-index-size"},
 	}.Check(t, phrases(rebuild.Options{}))
 }
 
-// The result has how many files are needed, and how many of those don't fail a check.
+// A needed file is only advisable if its fault doesn't fail a check. The result is the number of needed files, and then the number of
+// advisable ones.
 func TestWhichNeededFilesAreOnlyAdvisable(t *testing.T) {
 	Rows{
 		{"an index is wrong", "ab", With{Stopped, wrongIndex("t-0", 0)}, "1 0"},
@@ -122,19 +136,21 @@ func TestWhichNeededFilesAreOnlyAdvisable(t *testing.T) {
 	})
 }
 
+// rebuild-index skips an index without its log, and doesn't find out whether records are lost. So it suggests status, or restoring a
+// renamed log. The result is the gist of the step.
 func TestTheStepForWhatARebuildHasLeftOut(t *testing.T) {
 	Rows{
 		{"a broker's log is missing", "ab|c", With{Stopped, Remove("2.log")}, "status 0/t-0"},
-		{"it was renamed", "ab|c", With{Stopped, Suffix(".bak", "2.log")}, "turn that file"},
-		{"it is missing in an archive", "ab|c", With{Stopped, Remove("2.log"), Archived}, ""},
-		{"retention may have deleted it", "ab|c", With{Stopped, Remove("0.log")}, ""},
+		{"the log was renamed", "ab|c", With{Stopped, Suffix(".bak", "2.log")}, turnBackIntoLog},
+		{"the log is missing in an archive", "ab|c", With{Stopped, Remove("2.log"), Archived}, ""},
+		{"retention may have deleted the oldest log", "ab|c", With{Stopped, Remove("0.log")}, ""},
 	}.Check(t, func(c *Cluster) string {
 		after := runRebuild(c, rebuild.Options{})
 		return gist(c, triage.ForLeftOutOfRebuild(after.Store, after.Coverage))
 	})
 }
 
-// Not all damage that stops a rebuild comes with a finding.
+// Not all damage that stops a rebuild comes with a finding. The step is then a full check of the log's partition.
 func TestTheStepForADamagedLogWithoutAFinding(t *testing.T) {
 	c := Changed(t, "ab", Stopped)
 	for log, want := range map[string]string{

@@ -132,7 +132,8 @@ func TestTheTotalsOfARebuild(t *testing.T) {
 	}
 }
 
-// A dry run counts the files that --in-place would replace although they aren't damaged.
+// A dry run counts the files that --in-place would write although they aren't damaged (unneeded), and those of them that replace a
+// usable file (replaced). A correct old index either equals the rebuilt one (sameBytes) or doesn't (onlyCorrect).
 func TestHowAnOldFileIsCounted(t *testing.T) {
 	old := &rebuild.Before{Bytes: 8}
 	type counts struct{ unneeded, replaced, sameBytes, onlyCorrect int }
@@ -148,7 +149,7 @@ func TestHowAnOldFileIsCounted(t *testing.T) {
 		{"other correct entries", rebuild.Index{Before: old, Bytes: 8}, counts{unneeded: 1, replaced: 1, onlyCorrect: 1}},
 		{"damaged", rebuild.Index{Before: old, Damaged: true}, counts{}},
 		{"optional", rebuild.Index{}, counts{unneeded: 1}},
-		{"past its log", rebuild.Index{Before: old, PastLog: true}, counts{unneeded: 1}},
+		{"entries past the end of the log", rebuild.Index{Before: old, PastLog: true}, counts{unneeded: 1}},
 		{"unreadable", rebuild.Index{Before: old, Unreadable: true}, counts{unneeded: 1}},
 	} {
 		files := totalsOf(rebuild.Options{}, rebuild.Plan{Log: "t-0/0.log", Files: []rebuild.Index{c.file}}).Files
@@ -158,7 +159,8 @@ func TestHowAnOldFileIsCounted(t *testing.T) {
 	}
 }
 
-// The intact segment comes last, so that it must not reset what the first one has shown.
+// The totals remember whether any log has lost its end in a crash, had that end zeroed, was only indexed up to damage, or is too new.
+// An intact segment follows that of each row, and must not reset these facts.
 func TestWhatTheTotalsRememberOfALog(t *testing.T) {
 	zeros := &finding.Finding{Severity: finding.Warning, Detail: finding.Detail{MayHideBatches: true}}
 	type facts struct{ lostEnds, zeroedEnds, cutShort, tooNew bool }
@@ -168,9 +170,9 @@ func TestWhatTheTotalsRememberOfALog(t *testing.T) {
 		want facts
 	}{
 		{"intact", rebuild.Plan{}, facts{}},
-		{"a crash has cut it", rebuild.Plan{LostEnd: true}, facts{lostEnds: true}},
-		{"a crash has torn it", rebuild.Plan{LostEnd: true, DamagedBytes: new(finding.Finding)}, facts{lostEnds: true}},
-		{"a crash has zeroed it", rebuild.Plan{LostEnd: true, DamagedBytes: zeros}, facts{lostEnds: true, zeroedEnds: true}},
+		{"a crash has cut the log", rebuild.Plan{LostEnd: true}, facts{lostEnds: true}},
+		{"a crash has torn the log", rebuild.Plan{LostEnd: true, DamagedBytes: new(finding.Finding)}, facts{lostEnds: true}},
+		{"a crash has zeroed the end", rebuild.Plan{LostEnd: true, DamagedBytes: zeros}, facts{lostEnds: true, zeroedEnds: true}},
 		{"zeros without a crash", rebuild.Plan{DamagedBytes: zeros}, facts{}},
 		{"damaged", rebuild.Plan{Damage: new(rebuild.Damage)}, facts{cutShort: true}},
 		{"too new", rebuild.Plan{Damage: &rebuild.Damage{TooNew: true}}, facts{cutShort: true, tooNew: true}},
@@ -182,28 +184,38 @@ func TestWhatTheTotalsRememberOfALog(t *testing.T) {
 	}
 }
 
+// Each row is a separate statement about the totals, followed by whether it is true.
 func TestWhatTheTotalsConclude(t *testing.T) {
 	const remote = "t-0/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA.log"
 	zeros := &finding.Finding{Code: finding.LogZeroTail, Severity: finding.Warning, Detail: finding.Detail{MayHideBatches: true}}
 	badSector := rebuild.Plan{Files: []rebuild.Index{{Unreadable: true}}, Err: &fs.PathError{Err: syscall.EIO}}
 	dryRun, inPlace := rebuild.Options{}, rebuild.Options{InPlace: true}
 	for name, c := range map[string]struct{ got, want bool }{
-		"OnlyRemote with a remote segment":    {totalsOf(dryRun, rebuild.Plan{Log: remote}).OnlyRemote(), true},
-		"OnlyRemote with a local one too":     {totalsOf(dryRun, rebuild.Plan{Log: remote}, rebuild.Plan{}).OnlyRemote(), false},
-		"OnlySnapshots without Kinds":         {totalsOf(rebuild.Options{Snapshots: true}).OnlySnapshots(), true},
-		"OnlySnapshots with Kinds":            {totalsOf(rebuild.Options{Snapshots: true, Kinds: []indexfile.Kind{indexfile.Offset}}).OnlySnapshots(), false},
-		"a bad sector refuses a dry run":      {totalsOf(dryRun).IsRefused(&badSector), false},
-		"it refuses a run in place":           {totalsOf(inPlace).IsRefused(&badSector), true},
-		"another error refuses a dry run":     {totalsOf(dryRun).IsRefused(&rebuild.Plan{Files: badSector.Files, Err: fs.ErrPermission}), true},
-		"a bad sector in the log refuses one": {totalsOf(dryRun).IsRefused(&rebuild.Plan{Err: badSector.Err}), true},
-		"OutDirUsed after another error":      {totalsOf(rebuild.Options{OutDir: "out"}, rebuild.Plan{Err: fs.ErrPermission}).Segments.OutDirUsed, false},
-		"OutDirUsed without an OutDir":        {totalsOf(inPlace, rebuild.Plan{Err: fs.ErrExist}).Segments.OutDirUsed, false},
-		"recovery accepts damage":             {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros}), true},
-		"it accepts that of a spared segment": {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros, Spared: true}), false},
-		"a lost end is a fault of the log":    {totalsOf(dryRun).FaultsOfLog(&rebuild.Plan{Lost: []finding.Finding{{}}, LostEnd: true}) != nil, false},
-		"a written index is verified":         {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x"}), true},
-		"a written snapshot is verified":      {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x", Snapshot: true}), false},
-		"two sparse files count once":         {len(totalsOf(dryRun, rebuild.Plan{Files: []rebuild.Index{{Sparse: true}, {Sparse: true}}}).Files.SparseIn) == 1, true},
+		// OnlyRemote and OnlySnapshots hold if the run has nothing else.
+		"OnlyRemote with a remote segment": {totalsOf(dryRun, rebuild.Plan{Log: remote}).OnlyRemote(), true},
+		"OnlyRemote with a local one too":  {totalsOf(dryRun, rebuild.Plan{Log: remote}, rebuild.Plan{}).OnlyRemote(), false},
+		"OnlySnapshots without Kinds":      {totalsOf(rebuild.Options{Snapshots: true}).OnlySnapshots(), true},
+		"OnlySnapshots with Kinds":         {totalsOf(rebuild.Options{Snapshots: true, Kinds: []indexfile.Kind{indexfile.Offset}}).OnlySnapshots(), false},
+
+		// An error refuses a segment, except if a dry run only fails to read the old index.
+		"a bad sector refuses a dry run":       {totalsOf(dryRun).IsRefused(&badSector), false},
+		"a bad sector refuses a run in place":  {totalsOf(inPlace).IsRefused(&badSector), true},
+		"another error refuses a dry run":      {totalsOf(dryRun).IsRefused(&rebuild.Plan{Files: badSector.Files, Err: fs.ErrPermission}), true},
+		"a log's bad sector refuses a dry run": {totalsOf(dryRun).IsRefused(&rebuild.Plan{Err: badSector.Err}), true},
+
+		// OutDirUsed needs both an output directory and a file that exists.
+		"OutDirUsed after another error": {totalsOf(rebuild.Options{OutDir: "out"}, rebuild.Plan{Err: fs.ErrPermission}).Segments.OutDirUsed, false},
+		"OutDirUsed without an OutDir":   {totalsOf(inPlace, rebuild.Plan{Err: fs.ErrExist}).Segments.OutDirUsed, false},
+
+		// What a plan shows about its log.
+		"recovery accepts damage":           {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros}), true},
+		"recovery accepts a spared segment": {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros, Spared: true}), false},
+		"a lost end is a fault of the log":  {totalsOf(dryRun).FaultsOfLog(&rebuild.Plan{Lost: []finding.Finding{{}}, LostEnd: true}) != nil, false},
+
+		// How files are counted.
+		"a written index is verified":    {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x"}), true},
+		"a written snapshot is verified": {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x", Snapshot: true}), false},
+		"two sparse files count once":    {len(totalsOf(dryRun, rebuild.Plan{Files: []rebuild.Index{{Sparse: true}, {Sparse: true}}}).Files.SparseIn) == 1, true},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %t", name, c.got)
@@ -211,6 +223,7 @@ func TestWhatTheTotalsConclude(t *testing.T) {
 	}
 }
 
+// A run only doubts the ends if a crash may have zeroed the last batches of a log, and there is neither damage nor a failure.
 func TestWhenARunOnlyDoubtsTheEnds(t *testing.T) {
 	zeroed := LogTotals{ZeroedEnds: true}
 	for _, c := range []struct {

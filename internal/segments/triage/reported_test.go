@@ -76,53 +76,66 @@ func (rows reportedRows) check(t *testing.T, ask func(*Cluster, advice.Step) str
 // journal makes the log dir that of Graylog.
 var journal = With{Copied, Write(".lock", ""), RecoveryPoint(None), Rename("t-0", "messagejournal-0")}
 
+// A copy only gets a command that can fix its fault, and otherwise kafsck explain. The result is the gist of the step.
 func TestTheStepForFindingsOfACopy(t *testing.T) {
 	metadata := With{Rename("t-0", MetadataDir), Copied, Given(MetadataDir)}
 	nameless := With{Rename("t-0", "../saved"), Given("../saved")}
 	reportedRows{
+		// A salvaged metadata log would lack records, so it must be restored on its broker.
 		{"a node refuses a metadata record", metadata, reports{fault(finding.MetadataReference, MetadataLog)}, "status LOGDIR"},
-		{"it can't decode one", metadata, reports{fault(finding.RecordUndecodable, MetadataLog)}, "status LOGDIR"},
-		{"salvage can drop such a record from a topic", With{copied}, reports{fault(finding.RecordUndecodable, "0.log").atByte(573)}, "salvage 0/t-0 --decode --out-dir OUT"},
+		{"a node can't decode a metadata record", metadata, reports{fault(finding.RecordUndecodable, MetadataLog)}, "status LOGDIR"},
+		{"salvage can drop such a record from a topic", With{copied}, reports{fault(finding.RecordUndecodable, "0.log").atByte(batchSize)}, "salvage 0/t-0 --decode --out-dir OUT"},
 		{"the metadata has a gap", metadata, reports{fault(finding.MetadataGap, MetadataLog)}, "status LOGDIR"},
+
+		// Missing records can only be merged from another replica of a topic's partition.
 		{"salvage can't merge metadata logs", metadata, reports{fault(finding.RecordsMissing, MetadataLog)}, "explain records-missing"},
-		{"nor folders without a partition's name", nameless, reports{fault(finding.RecordsMissing, "../saved/0.log")}, "explain records-missing"},
+		{"salvage can't merge a folder without a partition's name", nameless, reports{fault(finding.RecordsMissing, "../saved/0.log")}, "explain records-missing"},
+		{"one log lacks records, and another one is torn", With{copied}, reports{fault(finding.RecordsMissing, "0.log"), warning(finding.LogTornTail, "2.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"the only log waits for a swap", With{Remove("0.*"), Suffix(".swap", "2.log"), copied}, reports{fault(finding.RecordsMissing, "0.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
+		{"the copy has no log, but the error is in a snapshot", With{Remove("t-0/*.log"), copied}, reports{fault(finding.SnapshotSize, "2.snapshot")}, "explain snapshot-size"},
+
+		// Only in a partition can status say whether a broker may load a log that ends in zeros.
 		{"zeros in a partition", With{copied}, reports{warning(finding.LogZeroTail, "2.log")}, "status 0/t-0"},
-		{"zeros in another folder", nameless, reports{warning(finding.LogZeroTail, "../saved/2.log")}, "explain log-zero-tail"},
-		{"another log than the lacking one is torn", With{copied}, reports{fault(finding.RecordsMissing, "0.log"), warning(finding.LogTornTail, "2.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
-		{"its only log waits for a swap", With{Remove("0.*"), Suffix(".swap", "2.log"), copied}, reports{fault(finding.RecordsMissing, "0.log")}, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
-		{"it has no log, but the error is in a snapshot", With{Remove("t-0/*.log"), copied}, reports{fault(finding.SnapshotSize, "2.snapshot")}, "explain snapshot-size"},
-		{"a name has no offset", With{Write("t-0/x.log", ""), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "mkdir -p OUT && mkdir OUT/t-0 && mv 0/t-0/x.log OUT/t-0"},
-		{"that file has batches", With{Copy("0.log", "t-0/x.log"), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
-		{"it is read-only", With{Write("t-0/x.log", ""), copied, readOnly}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
-		{"it is no part of a segment", With{Write("t-0/x.txt", ""), copied}, reports{fault(finding.FileName, "t-0/x.txt")}, "explain file-name"},
+		{"zeros in a folder without a partition's name", nameless, reports{warning(finding.LogZeroTail, "../saved/2.log")}, "explain log-zero-tail"},
+
+		// A file is only moved away if it is named like a segment without an offset, and has no batches.
+		{"an empty log has no offset in its name", With{Write("t-0/x.log", ""), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "mkdir -p OUT && mkdir OUT/t-0 && mv 0/t-0/x.log OUT/t-0"},
+		{"the misnamed log has batches", With{Copy("0.log", "t-0/x.log"), copied}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
+		{"the misnamed log is read-only", With{Write("t-0/x.log", ""), copied, readOnly}, reports{fault(finding.FileName, "t-0/x.log")}, "explain file-name"},
+		{"the misnamed file is no part of a segment", With{Write("t-0/x.txt", ""), copied}, reports{fault(finding.FileName, "t-0/x.txt")}, "explain file-name"},
 		{"the name has an offset", With{copied}, reports{fault(finding.FileName, "0.index")}, "explain file-name"},
 		{"the fault isn't in the name", With{Write("t-0/x.log", ""), copied}, reports{fault(finding.OwnerMismatch, "t-0/x.log")}, "explain owner-mismatch"},
+
+		// An unread file is to be checked by itself.
 		{"a file wasn't read", With{copied}, reports{warning(finding.FileUnread, "0.log")}, "sanity-check 0/t-0/0.log"},
 	}.check(t, gist)
 }
 
+// Salvage gets the partition of a damaged segment, but a file without a segment's name by itself. It needs another replica (--from) if
+// all logs are empty, and --heal if the only log has no intact batch. The result is the suggested command.
 func TestWhatSalvageGetsOfACopy(t *testing.T) {
-	damaged := func(file string) reports { return reports{fault(finding.BatchCRCMismatch, file).atByte(573)} }
+	damaged := func(file string) reports { return reports{fault(finding.BatchCRCMismatch, file).atByte(batchSize)} }
 	lost := reports{fault(finding.RecordsMissing, "0.log").atByte(0)}
 	reportedRows{
 		{"a segment stands for its partition", With{copied}, damaged("0.log"), "salvage 0/t-0 --out-dir OUT"},
 		{"a log without a segment's name stands alone", With{Rename("0.log", "t-0/x.log"), copied}, damaged("t-0/x.log"), "salvage 0/t-0/x.log --out-dir OUT"},
-		{"so does one with another extension", With{Rename("0.log", "0.bin"), copied}, damaged("0.bin"), "salvage --carve 0/t-0/0.bin --out-dir OUT"},
+		{"a log with another extension is carved", With{Rename("0.log", "0.bin"), copied}, damaged("0.bin"), "salvage --carve 0/t-0/0.bin --out-dir OUT"},
 		{"a backup in a log dir is a copy too", With{Copy("t-0", "t-0.bak")}, damaged("t-0.bak/0.log"), "salvage 0/t-0.bak --out-dir OUT"},
 		{"empty logs have nothing to save", With{Empty("t-0/*.log"), copied}, lost, "salvage 0/t-0 --from OTHER-DIR --out-dir OUT"},
-		{"one of them has batches", With{Empty("0.log"), copied}, lost, "salvage 0/t-0 --out-dir OUT"},
+		{"one log is empty, and the other has batches", With{Empty("0.log"), copied}, lost, "salvage 0/t-0 --out-dir OUT"},
 		{"a pending swap has batches", With{Copy("2.log", "2.log.swap"), Empty("t-0/*.log"), copied}, lost, "salvage 0/t-0 --out-dir OUT"},
 		{"one of two logs has only zeros", With{copied}, reports{fault(finding.LogZeroTail, "0.log").atByte(0)}, "salvage 0/t-0 --out-dir OUT"},
 		{"the only log has only zeros", With{Remove("2.*"), copied}, reports{fault(finding.LogZeroTail, "0.log").atByte(0)}, "salvage 0/t-0 --heal --out-dir OUT"},
 	}.check(t, gist)
 }
 
-// Most steps need a partition, so only damaged bytes in a log have one of their own.
+// Most steps need a partition. Outside one, only damaged bytes in a log are salvaged, and any other finding leads to kafsck explain.
+// The result is the gist of the step.
 func TestTheStepForAFileOutsideAnyPartition(t *testing.T) {
 	const log, index = "../loose/a.log", "../loose/b.index"
 	files := With{loose("a.log"), Write(index, "")}
 	reportedRows{
-		{"a damaged batch", files, reports{fault(finding.BatchCRCMismatch, log).atByte(573)}, "salvage loose/a.log --out-dir OUT"},
+		{"a damaged batch", files, reports{fault(finding.BatchCRCMismatch, log).atByte(batchSize)}, "salvage loose/a.log --out-dir OUT"},
 		{"the finding has no position", files, reports{fault(finding.BatchCRCMismatch, log)}, "explain batch-crc-mismatch"},
 		{"the log is empty", With{files, Empty(log)}, reports{fault(finding.BatchCRCMismatch, log).atByte(0)}, "explain batch-crc-mismatch"},
 		{"missing records", files, reports{fault(finding.RecordsMissing, log)}, "explain records-missing"},
@@ -131,17 +144,20 @@ func TestTheStepForAFileOutsideAnyPartition(t *testing.T) {
 	}.check(t, gist)
 }
 
+// If the only fault of a loose log is at its end, the step says so, because the batches before it are intact. The result is that
+// phrase, or "".
 func TestWhenOnlyTheEndOfALooseLogIsDamaged(t *testing.T) {
 	const log = "../loose/a.log"
-	zeros, batch := fault(finding.LogZeroTail, log).atByte(573), fault(finding.BatchCRCMismatch, log).atByte(573)
+	zeros, batch := fault(finding.LogZeroTail, log).atByte(batchSize), fault(finding.BatchCRCMismatch, log).atByte(batchSize)
 	reportedRows{
 		{"zeros follow the batches", With{loose("a.log")}, reports{zeros}, "at the end of the log"},
 		{"a batch is damaged", With{loose("a.log")}, reports{batch}, ""},
-		{"there is a further fault", With{loose("a.log")}, reports{zeros, zeros.atByte(1146)}, ""},
+		{"there is a further fault", With{loose("a.log")}, reports{zeros, zeros.atByte(2 * batchSize)}, ""},
 	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(step.Why, "at the end of the log") })
 }
 
-// The last finding of a row is the worst.
+// Missing records are blamed on an interrupted copy if the same copied log has a torn end that is an error. The last finding of a row
+// is the worst, and the result is whether it is blamed on that.
 func TestWhenALossComesFromATornCopy(t *testing.T) {
 	torn, lost := fault(finding.LogTornTail, "2.log"), fault(finding.RecordsMissing, "2.log")
 	for _, row := range []struct {
@@ -164,89 +180,110 @@ func TestWhenALossComesFromATornCopy(t *testing.T) {
 	}
 }
 
+// An error in a log dir leads to its repair plan, unless startup repairs it or the files can't be read. The result is the gist of the
+// step.
 func TestTheStepForFindingsOfALogDir(t *testing.T) {
 	chosen := With{Stopped, Has("u-0", "a"), topic("t")}
 	reportedRows{
+		// The repair only keeps --topic if all faults are in that topic.
 		{"a chosen partition is damaged", chosen, reports{fault(finding.BatchCRCMismatch, "0.log")}, "repair --topic t 0"},
 		{"another partition is damaged", chosen, reports{fault(finding.BatchCRCMismatch, "u-0/0.log")}, "repair 0"},
 		{"a checkpoint is damaged", chosen, reports{fault(finding.CheckpointMalformed, HighWatermarks)}, "repair 0"},
+
+		// Only a broker's own startup is left to status.
 		{"a running Graylog has a repair plan", With{journal, Running}, reports{fault(finding.BatchCRCMismatch, "messagejournal-0/0.log")}, "repair 0"},
 		{"Graylog isn't trusted to recover", With{journal}, reports{fault(finding.SnapshotCRCMismatch, "messagejournal-0/4.snapshot")}, "repair 0"},
 		{"startup deletes the newest snapshot", nil, reports{fault(finding.SnapshotCRCMismatch, "4.snapshot")}, "status 0"},
-		{"it loads no stray", With{Suffix(Stray, "t-0")}, reports{fault(finding.SnapshotCRCMismatch, "t-0"+Stray+"/4.snapshot")}, "repair 0"},
-		{"a log dir outside a log dir", With{On("x/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, reports{fault(finding.IOError, "t-0")}, "fix the cause"},
-		{"the log dir itself can't be read", nil, reports{fault(finding.IOError, ".")}, "fix the cause"},
+		{"startup doesn't load a stray", With{Suffix(Stray, "t-0")}, reports{fault(finding.SnapshotCRCMismatch, "t-0"+Stray+"/4.snapshot")}, "repair 0"},
+
+		// A read error is to be fixed first.
+		{"a partition can't be read, and no log dir is nested", With{On("x/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, reports{fault(finding.IOError, "t-0")}, fixReadError},
+		{"the log dir itself can't be read", nil, reports{fault(finding.IOError, ".")}, fixReadError},
 	}.check(t, gist)
 }
 
+// A broker doesn't load 2.log without its leading zeros. The step renames the file if a finding about a name puts records at risk, and
+// the disk is writable. The result is that phrase, or "" for any other step.
 func TestWhenASegmentIsToBeRenamed(t *testing.T) {
 	shortName := Do(func(c *Cluster) { c.Must(os.Rename(c.Path("2.log"), filepath.Join(c.Path("t-0"), "2.log"))) })
 	misnamed := warning(finding.FileName, "0.log")
 	atRisk := finding.Detail{RecordsAtRisk: true}
 	reportedRows{
-		{"its name lacks the zeros", With{shortName}, reports{misnamed.with(atRisk)}, "rename the segment"},
+		{"the name lacks the zeros", With{shortName}, reports{misnamed.with(atRisk)}, "rename the segment"},
 		{"no records are at risk", With{shortName}, reports{misnamed}, ""},
-		{"it is read-only", With{shortName, readOnly}, reports{misnamed.with(atRisk)}, ""},
+		{"the disk is read-only", With{shortName, readOnly}, reports{misnamed.with(atRisk)}, ""},
 		{"all names are right", nil, reports{misnamed.with(atRisk)}, ""},
 		{"another fault puts the records at risk", With{shortName}, reports{warning(finding.SegmentsTruncated, "0.log").with(atRisk)}, ""},
 	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "rename the segment") })
 }
 
+// The rebuild for an error in an index also fixes related warnings. The result is the suggested command, which names the partition if
+// both its logs need new indexes.
 func TestWhichFindingsARebuildTakesAlong(t *testing.T) {
 	wrong := fault(finding.IndexSize, "0.index")
 	txn := fault(finding.TxnIndexMismatch, "0.txnindex")
 	reportedRows{
-		{"a missing index", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0"},
-		{"only that one", With{Stopped}, reports{warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0/2.log"},
-		{"not one in the baseline", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log").with(finding.Detail{Baseline: true})}, rebuildInPlace + "0/t-0/0.log"},
-		{"not one in a copy", With{Stopped, Copy("t-0", "../x/u-0")}, reports{wrong, warning(finding.IndexMissing, "../x/u-0/2.log")}, rebuildInPlace + "0/t-0/0.log"},
+		// Missing and slow indexes come along, unless they are in the baseline or in a copy.
+		{"a wrong index and a missing one", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0"},
+		{"only a missing index", With{Stopped}, reports{warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0/2.log"},
+		{"the baseline has the missing index", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log").with(finding.Detail{Baseline: true})}, rebuildInPlace + "0/t-0/0.log"},
+		{"the missing index is in a copy", With{Stopped, Copy("t-0", "../x/u-0")}, reports{wrong, warning(finding.IndexMissing, "../x/u-0/2.log")}, rebuildInPlace + "0/t-0/0.log"},
 		{"an index that makes fetches slow", With{Stopped}, reports{wrong, warning(finding.IndexEntriesMissing, "2.index")}, rebuildInPlace + "0/t-0"},
 		{"an index without its log", With{Stopped, Remove("0.log")}, reports{wrong}, rebuildInPlace + "0/t-0"},
+
+		// A .txnindex is built from a snapshot, so if both are wrong in a writable partition, the snapshot comes first.
 		{"a misleading snapshot", With{Stopped}, reports{txn, warning(finding.SnapshotMismatch, "2.snapshot")}, "rebuild-index --kinds snapshot --in-place 0/t-0"},
-		{"one of another partition", With{Stopped, Has("u-0", "a")}, reports{txn, warning(finding.SnapshotMismatch, "u-0/1.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
-		{"one on a read-only disk", With{Stopped, readOnly}, reports{txn, warning(finding.SnapshotMismatch, "2.snapshot")}, "rebuild-index --only-damaged --out-dir OUT 0/t-0/0.log"},
-		{"one beside a .txnindex with only a note", With{Stopped}, reports{wrong, note(finding.TxnIndexMismatch, "0.txnindex"), warning(finding.SnapshotMismatch, "2.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
-		{"one beside a .txnindex with a wrong owner", With{Stopped}, reports{wrong, warning(finding.OwnerMismatch, "0.txnindex"), warning(finding.SnapshotMismatch, "2.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
+		{"the snapshot is in another partition", With{Stopped, Has("u-0", "a")}, reports{txn, warning(finding.SnapshotMismatch, "u-0/1.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
+		{"the snapshot is on a read-only disk", With{Stopped, readOnly}, reports{txn, warning(finding.SnapshotMismatch, "2.snapshot")}, "rebuild-index --only-damaged --out-dir OUT 0/t-0/0.log"},
+		{"the .txnindex has only a note", With{Stopped}, reports{wrong, note(finding.TxnIndexMismatch, "0.txnindex"), warning(finding.SnapshotMismatch, "2.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
+		{"the .txnindex has only a wrong owner", With{Stopped}, reports{wrong, warning(finding.OwnerMismatch, "0.txnindex"), warning(finding.SnapshotMismatch, "2.snapshot")}, rebuildInPlace + "0/t-0/0.log"},
+
+		// A sparse index isn't damaged, so its rebuild has no --only-damaged.
 		{"a sparse index", With{Stopped}, reports{note(finding.IndexSparse, "0.index")}, "rebuild-index --in-place 0/t-0"},
 		{"a sparse index in an archive", With{Stopped, Archived}, reports{note(finding.IndexSparse, "../packed.tar/0/t-0/0.index")}, ""},
 	}.check(t, gist)
 }
 
-// The user has named only an index. No rebuild brings back the records that its log has lost.
+// The user has named only an index, which points past its log. If the log has lost records, no rebuild brings them back, so the step
+// is a repair. The result is the gist of the step.
 func TestTheStepForAnIndexThatPointsPastItsLog(t *testing.T) {
 	named := With{Stopped, Given("0.index")}
 	pastLog := fault(finding.IndexBeyondLog, "0.index")
 	reportedRows{
 		{"the log has lost records", With{named, Cut(1)}, reports{pastLog}, "repair 0"},
-		{"it is complete", named, reports{pastLog}, rebuildInPlace + "0/t-0/0.log"},
+		{"the log is complete", named, reports{pastLog}, rebuildInPlace + "0/t-0/0.log"},
 		{"the baseline has the fault", With{named, Cut(1)}, reports{pastLog.with(finding.Detail{Baseline: true})}, ""},
-		{"it is only a note", With{named, Cut(1)}, reports{note(finding.IndexBeyondLog, "0.index")}, ""},
+		{"the finding is only a note", With{named, Cut(1)}, reports{note(finding.IndexBeyondLog, "0.index")}, ""},
 	}.check(t, gist)
 }
 
+// A step says what startup will do about a fault, and only calls that a repair if no records may be lost by it. It also names the
+// program that uses the files. The result lists the phrases that the step has.
 func TestWhatAStepSaysAboutStartup(t *testing.T) {
 	unflushed := RecoveryPoint(0)
 	zeros := warning(finding.LogZeroTail, "2.log")
 	snapshot := fault(finding.SnapshotCRCMismatch, "4.snapshot")
 	reportedRows{
 		{"zeros may hide batches", With{unflushed}, reports{zeros.with(finding.Detail{MayHideBatches: true})}, "cuts off"},
-		{"they are unused space", With{unflushed}, reports{zeros}, "repairs"},
+		{"the zeros are unused space", With{unflushed}, reports{zeros}, "repairs"},
 		{"a deleted partition has records", nil, reports{snapshot, warning(finding.PartitionDelete, "t-0")}, "repairs, removes deleted"},
-		{"it is only left from a move", nil, reports{snapshot, note(finding.PartitionDelete, "t-0")}, "repairs"},
+		{"the deleted partition is only left from a move", nil, reports{snapshot, note(finding.PartitionDelete, "t-0")}, "repairs"},
 		{"the broker is already running", With{Running}, reports{snapshot}, "is running"},
 		{"Graylog owns the log", With{journal}, reports{fault(finding.BatchCRCMismatch, "messagejournal-0/0.log")}, "start Graylog"},
-		{"it must be stopped for a rebuild", With{journal}, reports{fault(finding.IndexSize, "messagejournal-0/0.index")}, "stop the broker"},
+		{"Graylog must be stopped for a rebuild", With{journal}, reports{fault(finding.IndexSize, "messagejournal-0/0.index")}, "stop the broker"},
 		{"a configuration shows that a broker has the copy", With{copied, Config("", "x")}, reports{fault(finding.IndexSize, "0.index")}, "stop the broker"},
 	}.check(t, func(_ *Cluster, step advice.Step) string {
 		return Phrases(wording(step), "cuts off", "repairs", "removes deleted", "is running", "start Graylog", "stop the broker")
 	})
 }
 
+// Startup rebuilds the indexes of a segment that wasn't flushed before a crash, or that has no .index. The result is whether the step
+// for 0.timeindex notes that.
 func TestWhichIndexesStartupWouldRebuild(t *testing.T) {
 	Rows{
-		{"after a crash", "ab|c", With{RecoveryPoint(0)}, "true"},
+		{"the segment wasn't flushed", "ab|c", With{RecoveryPoint(0)}, "true"},
 		{"the segment was flushed", "ab|c", nil, "false"},
-		{"it has no .index", "ab|c", With{Remove("0.index")}, "true"},
+		{"the flushed segment has no .index", "ab|c", With{Remove("0.index")}, "true"},
 		{"there is no such segment", "~~c", With{Stopped, Remove("2.index")}, "false"},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
@@ -268,17 +305,18 @@ func TestAStartupThatFailsRebuildsNoIndex(t *testing.T) {
 	}
 }
 
-// The run has opened no file.
+// The run has opened no file, and so has no findings. It suggests creating a missing index, and putting back the missing logs of a
+// copy. The result is the gist of the step.
 func TestTheStepForWhatWasLeftOut(t *testing.T) {
 	indexes := Do(func(c *Cluster) { c.Options.Scope = store.Scope{Indexes: store.IndexesChecked, Selects: true} })
 	Rows{
 		{"a log lacks its index", "ab", With{indexes, Remove("0.index")}, rebuildInPlace + "0/t-0"},
-		{"it is in an archive", "ab", With{indexes, Remove("0.index"), Archived}, ""},
+		{"the log without an index is in an archive", "ab", With{indexes, Remove("0.index"), Archived}, ""},
 		{"a broker's partition has no segment", "ab", With{indexes, Remove("0.*")}, "status 0"},
-		{"a copy has none", "ab", With{indexes, Remove("0.*"), copied}, "put the missing"},
+		{"a copy has no segment", "ab", With{indexes, Remove("0.*"), copied}, putLogsBack},
 		{"a broker may have deleted a log", "ab|c", With{indexes, Remove("2.log")}, ""},
-		{"a copy lacks that log", "ab|c", With{indexes, Remove("2.log"), copied}, "put the missing"},
-		{"it lacks its first log", "ab|c", With{indexes, Remove("0.log"), copied}, "put the missing"},
+		{"a copy lacks its newest log", "ab|c", With{indexes, Remove("2.log"), copied}, putLogsBack},
+		{"a copy lacks its first log", "ab|c", With{indexes, Remove("0.log"), copied}, putLogsBack},
 		{"the user has left a segment out", "ab|c", With{indexes, newest, copied}, ""},
 		{"a log that wasn't opened isn't missing", "ab", With{Do(func(c *Cluster) { c.Options.Scope.Logs = true }), copied}, ""},
 	}.Check(t, func(c *Cluster) string {
@@ -287,15 +325,16 @@ func TestTheStepForWhatWasLeftOut(t *testing.T) {
 	})
 }
 
-// The result stands for t-0 in a suggested command.
+// If the user has named only some segments of a partition, a suggested command names their logs instead of the directory. The result
+// is the paths that stand for t-0 in that command.
 func TestWhichPathsStandForAPartition(t *testing.T) {
 	Rows{
-		{"one of its logs was named", "ab|c", With{Given("0.log")}, "[0/t-0/0.log]"},
+		{"one of two logs was named", "ab|c", With{Given("0.log")}, "[0/t-0/0.log]"},
 		{"an index stands for its log", "ab|c", With{Given("0.index")}, "[0/t-0/0.log]"},
-		{"that log is missing", "ab|c", With{Remove("0.log"), Given("0.index")}, "[0/t-0]"},
-		{"a snapshot stands for none", "ab|c", With{Given("2.snapshot")}, "[0/t-0]"},
-		{"all its logs were named", "ab|c", With{Given("0.log", "2.log")}, "[0/t-0]"},
-		{"a swap is pending", "ab|c", With{Copy("2.log", "2.log.swap"), Given("0.log")}, "[0/t-0]"},
+		{"the log of the named index is missing", "ab|c", With{Remove("0.log"), Given("0.index")}, "[0/t-0]"},
+		{"a snapshot stands for no log", "ab|c", With{Given("2.snapshot")}, "[0/t-0]"},
+		{"all logs were named", "ab|c", With{Given("0.log", "2.log")}, "[0/t-0]"},
+		{"a pending swap needs the whole directory", "ab|c", With{Copy("2.log", "2.log.swap"), Given("0.log")}, "[0/t-0]"},
 		{"the log dir was named too", "ab|c", With{Given("0.log", "."), repeats}, "[0/t-0]"},
 		{"the partition was named too", "ab|c", With{Given("t-0", "0.log"), repeats}, "[0/t-0]"},
 		{"another partition was named too", "ab|c", With{Has("u-0", "a"), Given("0.log", "u-0")}, "[0/t-0/0.log]"},
@@ -304,9 +343,11 @@ func TestWhichPathsStandForAPartition(t *testing.T) {
 	})
 }
 
+// repeats lets the given paths overlap.
 var repeats = Do(func(c *Cluster) { c.Options.Repeats = true })
 
-// Another disk or replica may change what status advises about a partition.
+// Another disk or replica may change what status advises about a partition. So if the run has several log dirs, the command gets them
+// all, with --partition. A directory that this flag can't select is named by its path. The result is the command.
 func TestWhatACommandAboutPartitionsNames(t *testing.T) {
 	second := Broker(1, "a")
 	for _, row := range []struct {
@@ -333,13 +374,14 @@ func TestWhatACommandAboutPartitionsNames(t *testing.T) {
 	}
 }
 
-// The index has an entry for each batch, which suggests another interval than the default.
+// The index of the dense log has an entry for each batch, which suggests another interval than the default. The suggested rebuild only
+// gets that interval as a flag if it wouldn't find it by itself. The result is whether it has the flag.
 func TestWhenARebuildNeedsTheIntervalAsAFlag(t *testing.T) {
 	const dense = "abcdefghijklmnop"
 	Rows{
-		{"it finds the interval in the partition", dense, nil, "false"},
-		{"only another partition shows it", "a", With{Has("t-1", dense)}, "true"},
-		{"server.properties has another one", dense, With{Config("log.index.interval.bytes=8000", "0")}, "true"},
+		{"the partition's own index shows the interval", dense, nil, "false"},
+		{"only another partition shows the interval", "a", With{Has("t-1", dense)}, "true"},
+		{"server.properties has another interval", dense, With{Config("log.index.interval.bytes=8000", "0")}, "true"},
 		{"nothing contradicts the default", "a", nil, "false"},
 	}.Check(t, func(c *Cluster) string {
 		return fmt.Sprint(strings.Contains(triage.RebuildIndex(c.Open(), c.Path("t-0")).Line(), "--interval"))

@@ -140,7 +140,8 @@ func TestBaselineMatches(t *testing.T) {
 	}
 }
 
-// The offsets of some findings follow from their neighbours, so they change although the fault is the same.
+// The offsets of some findings follow from their neighbours, so they change although the fault is the same. Such a finding stays known
+// to a baseline by its byte position or its index slot. Without either, and for lost records, other offsets make it a new finding.
 func TestWhichFindingsStayKnownIfTheirOffsetsChange(t *testing.T) {
 	const none = -1
 	for _, c := range []struct {
@@ -167,7 +168,8 @@ func TestWhichFindingsStayKnownIfTheirOffsetsChange(t *testing.T) {
 	}
 }
 
-// When the baseline was saved, the log went on at offset 600 after the damage.
+// When the baseline was saved, the log went on at offset 600 after the damage. A torn end that now includes this offset has lost more
+// records, and is no longer known.
 func TestATornEndIsWorseIfTheNextSegmentIsGoneToo(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -175,8 +177,8 @@ func TestATornEndIsWorseIfTheNextSegmentIsGoneToo(t *testing.T) {
 		lastOffset int64
 		known      bool
 	}{
-		{"the torn end still reaches up to that segment", finding.LogTornTail, 599, true},
-		{"it now includes that segment", finding.LogTornTail, 600, false},
+		{"the torn end still stops before the next segment", finding.LogTornTail, 599, true},
+		{"the torn end now includes the next segment", finding.LogTornTail, 600, false},
 		{"the offsets of a damaged batch never count", finding.BatchCRCMismatch, 600, true},
 	} {
 		f := sample(c.code)

@@ -11,7 +11,8 @@ import (
 
 func made(b batchtest.Batch) *intact.Entry { return intact.Made(b.Encode()) }
 
-// The cleaner keeps the offsets and the producer of a batch (MemoryRecords.filterTo).
+// Two batches agree if they are equal, or if compaction may explain their difference. The cleaner keeps the offsets and the producer
+// of a batch (MemoryRecords.filterTo). The batches begin at offset 5, and the log may be compacted below cleanedTo.
 func TestWhichBatchesAgree(t *testing.T) {
 	a, b := batchtest.KV("a", "1"), batchtest.KV("b", "2")
 	full, other, emptied := batchtest.NewBatch(5, 1, a, b), batchtest.NewBatch(5, 1, b, a), batchtest.EmptyBatch(5, 1, 1)

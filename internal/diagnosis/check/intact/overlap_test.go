@@ -93,6 +93,9 @@ func (l drawnLog) read(t *testing.T, o Options) (kept, afterLoss []int) {
 	return kept, afterLoss
 }
 
+// A log goes back into offsets that it already has. The later series of batches replaces the earlier one from there on if the log
+// continues from it, and its base offsets can't just be damaged. later(3, 4, 5) begins at offset 3, with batches of 4 and 5 records.
+// kept has the indexes of the batches in the file.
 func TestWhichSeriesReplacesAnEarlierOne(t *testing.T) {
 	// The earlier series has the offsets 0 to 11, and the indexes 0 to 3.
 	earlier := drawnSeries("earlier", 0, 3, 3, 3, 3)
@@ -109,27 +112,36 @@ func TestWhichSeriesReplacesAnEarlierOne(t *testing.T) {
 		nextBase, snapshot int64
 		kept               []int
 	}{
-		"it has all later offsets":          {later: later(3, 4, 5), kept: []int{0, 4, 5}},
-		"one batch spans the end":           {later: later(3, 20, 5), kept: []int{0, 4, 5}},
-		"it is shorter":                     {later: later(3, 4, 4), kept: []int{0, 1, 2, 3}},
-		"the next segment continues it":     {later: later(3, 4), nextBase: 7, kept: []int{0, 4}},
-		"a single batch may be damaged":     {later: later(3, 20), kept: []int{0, 1, 2, 3}},
-		"a snapshot confirms it":            {later: later(3, 20), snapshot: 23, kept: []int{0, 4}},
-		"a snapshot may confirm either":     {later: later(3, 9), snapshot: 12, kept: []int{0, 1, 2, 3}},
-		"the log goes on from the old end":  {later: slices.Concat(later(3, 4, 6), later(12, 1)), kept: []int{0, 1, 2, 3, 6}},
-		"the log has room for both":         {later: slices.Concat(later(4, 4, 6), later(22, 1)), kept: []int{0, 1, 2, 3, 6}},
-		"a snapshot leaves room for both":   {later: later(4, 4, 6), snapshot: 22, kept: []int{0, 1, 2, 3}},
-		"it follows damage":                 {later: slices.Concat(later(0, 0), later(3, 4, 5)), kept: []int{0, 1, 2, 3}},
-		"it is of a former leader":          {later: inEpoch(-1, later(3, 4, 6)), kept: []int{0, 1, 2, 3}},
-		"it only repeats batches":           {later: slices.Concat(earlier[1:], later(12, 1)), kept: []int{0, 1, 2, 3, 7}},
-		"it repeats batches up to the end":  {later: earlier[1:], kept: []int{0, 1, 2, 3}},
+		// The later series must reach the old end with several batches, unless another file confirms it.
+		"the later one reaches the old end":    {later: later(3, 4, 5), kept: []int{0, 4, 5}},
+		"one batch spans the end":              {later: later(3, 20, 5), kept: []int{0, 4, 5}},
+		"the later one ends too early":         {later: later(3, 4, 4), kept: []int{0, 1, 2, 3}},
+		"the next segment continues the later": {later: later(3, 4), nextBase: 7, kept: []int{0, 4}},
+		"a single batch may be damaged":        {later: later(3, 20), kept: []int{0, 1, 2, 3}},
+		"a snapshot confirms a single batch":   {later: later(3, 20), snapshot: 23, kept: []int{0, 4}},
+		"a snapshot may confirm either":        {later: later(3, 9), snapshot: 12, kept: []int{0, 1, 2, 3}},
+
+		// The later series is dropped if something speaks against it.
+		"the log goes on from the old end":    {later: slices.Concat(later(3, 4, 6), later(12, 1)), kept: []int{0, 1, 2, 3, 6}},
+		"the log has room for both":           {later: slices.Concat(later(4, 4, 6), later(22, 1)), kept: []int{0, 1, 2, 3, 6}},
+		"a snapshot leaves room for both":     {later: later(4, 4, 6), snapshot: 22, kept: []int{0, 1, 2, 3}},
+		"the later one follows damage":        {later: slices.Concat(later(0, 0), later(3, 4, 5)), kept: []int{0, 1, 2, 3}},
+		"the later one is of a former leader": {later: inEpoch(-1, later(3, 4, 6)), kept: []int{0, 1, 2, 3}},
+
+		// Batches that only repeat earlier ones replace nothing.
+		"repeats, then a new batch":         {later: slices.Concat(earlier[1:], later(12, 1)), kept: []int{0, 1, 2, 3, 7}},
+		"repeats up to the end":             {later: earlier[1:], kept: []int{0, 1, 2, 3}},
 		"a new leader has the same records": {later: inEpoch(1, earlier[1:], later(12, 1)), kept: []int{0, 4, 5, 6, 7}},
-		"it first repeats a batch":          {later: slices.Concat(earlier[1:2], later(6, 7, 1)), kept: []int{0, 1, 5, 6}},
-		"it begins inside a batch":          {later: later(4, 20, 1), kept: []int{0, 4, 5}},
-		"it begins with the last offset":    {later: later(11, 20, 1), kept: []int{0, 1, 2, 4, 5}},
-		"the earlier one is a single batch": {earlier: drawnSeries("earlier", 0, 12), later: later(3, 20, 1), kept: []int{1, 2}},
-		"that batch would cost more":        {earlier: drawnSeries("earlier", 0, 1, 11), later: later(10, 3, 1, 1), kept: []int{0, 1, 3, 4}},
-		"that batch would cost as much":     {earlier: drawnSeries("earlier", 0, 8, 4), later: later(10, 2, 1, 1), kept: []int{0, 2, 3, 4}},
+		"a repeat, then other batches":      {later: slices.Concat(earlier[1:2], later(6, 7, 1)), kept: []int{0, 1, 5, 6}},
+
+		// A batch can only be dropped as a whole, and only if that costs no more records than dropping the later ones.
+		"the later one begins inside a batch": {later: later(4, 20, 1), kept: []int{0, 4, 5}},
+		"only the last offset overlaps":       {later: later(11, 20, 1), kept: []int{0, 1, 2, 4, 5}},
+		"the earlier one is a single batch":   {earlier: drawnSeries("earlier", 0, 12), later: later(3, 20, 1), kept: []int{1, 2}},
+		"dropping a large batch costs more":   {earlier: drawnSeries("earlier", 0, 1, 11), later: later(10, 3, 1, 1), kept: []int{0, 1, 3, 4}},
+		"either choice costs two records":     {earlier: drawnSeries("earlier", 0, 8, 4), later: later(10, 2, 1, 1), kept: []int{0, 2, 3, 4}},
+
+		// The log goes back twice.
 		"a third series replaces less":      {later: slices.Concat(later(6, 7, 1, 1), drawnSeries("third", 13, 3, 1)), kept: []int{0, 1, 4, 7, 8}},
 		"a third series replaces more":      {later: slices.Concat(later(6, 4, 4), drawnSeries("third", 3, 20, 1)), kept: []int{0, 6, 7}},
 		"a third series replaces a shorter": {later: slices.Concat(later(6, 1), drawnSeries("third", 3, 20, 1)), kept: []int{0, 5, 6}},

@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { fixture.Run(m) }
 
-// batchSize is that of each record in a picture.
+// batchSize is the number of bytes of each batch in a picture.
 const batchSize = 573
 
 // rows are replicas of a broker that has crashed.
@@ -45,7 +45,14 @@ func (all rows) check(t *testing.T, ask func(replica) string) {
 	})
 }
 
-// read lists what a Reader returns and leaves out, in its order. A range that is left out has its reason and its offsets.
+// read lists what a Reader returns and leaves out, in its order:
+//
+//	2                the batch with this first offset is returned
+//	2 by bit         it was healed, in this way
+//	2 moved          it was stored after higher offsets
+//	2 after loss     something before it was lost
+//	log-garbage 1-3  a range is left out for this reason, with its offsets if they are known
+//	fails            the Reader returns an error
 func (r replica) read(o intact.Options) string {
 	var events []string
 	o.OnLeft = func(l *intact.Left) {
@@ -125,13 +132,17 @@ func garble(offset int64) Change {
 // nothingElse takes away the files that could confirm an offset.
 var nothingElse = With{Remove("t-0/*.snapshot"), Empty("t-0/*index"), Checkpointed(None)}
 
+// A Reader returns the intact batches in the order of their offsets. It leaves out the rest, and reports it with the offsets that the
+// neighbours show. See read for the result.
 func TestWhatAReaderLeavesOut(t *testing.T) {
 	rows{
 		{"nothing", "ab|c", nil, "0, 1, 2"},
 		{"a gap is no fault", "a.c|d", nil, "0, 2, 3"},
+
+		// Damaged or unreadable bytes are left out.
 		{"a wrong checksum", "abc", With{Corrupt(1)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 		{"two wrong checksums", "abcd", With{Corrupt(1), Corrupt(2)}, "0, batch-crc-mismatch 1-1, batch-crc-mismatch 2-2, 3 after loss"},
-		{"one at the end of each log", "ab|cd|e", With{Corrupt(1), Corrupt(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, batch-crc-mismatch 3-3, 4 after loss"},
+		{"a wrong checksum at the end of two logs", "ab|cd|e", With{Corrupt(1), Corrupt(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, batch-crc-mismatch 3-3, 4 after loss"},
 		{"the neighbours correct a damaged header", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 		{"zeros", "abcd", With{Zero(1), Zero(2)}, "0, log-zero-hole 1-2, 3 after loss"},
 		{"a zeroed first batch", "abc", With{Zero(0)}, "log-zero-hole 0-0, 1 after loss, 2"},
@@ -139,13 +150,16 @@ func TestWhatAReaderLeavesOut(t *testing.T) {
 		{"zeros begin where those of the previous log end", "ab|cdef", With{Zero(1), Zero(4)}, "0, log-zero-tail 1-1, 2 after loss, 3, log-zero-hole 4-4, 5 after loss"},
 		{"a torn end of a closed log", "abc|d", With{Tear(1)}, "0, log-torn-tail 1-2, 3 after loss"},
 		{"a torn end of the newest log", "ab", With{Tear(1)}, "0, log-torn-tail 1-1"},
-		{"a running broker is writing there", "ab", With{Tear(1), nothingElse, Running}, "0, being-written 1-1"},
+		{"a running broker is writing the torn end", "ab", With{Tear(1), nothingElse, Running}, "0, being-written 1-1"},
 		{"a log that can't be opened", "a|b|c", With{Unreadable("1.log")}, "0, io-error, 2 after loss, fails"},
 
+		// A duplicate is left out, and batches in the wrong order are sorted.
 		{"a batch is there twice", "abc", With{stored(0, 1, 1, 2)}, "0, 1, duplicate 1-1, 2"},
 		{"two batches were swapped", "abcd", With{stored(0, 2, 1, 3)}, "0, 1 moved, 2, 3"},
 		{"two batches follow a later one", "abcde", With{stored(0, 3, 1, 2, 4)}, "0, 1 moved, 2 moved, 3, 4"},
 		{"damage follows the swapped batches", "abcdef", With{stored(0, 2, 1, 3, 4, 5), Corrupt(4)}, "0, 1 moved, 2, 3, batch-crc-mismatch 4-4, 5 after loss"},
+
+		// A batch whose base offset doesn't fit its neighbours or its segment is left out.
 		{"an offset is too high", "abc", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss"},
 		{"an offset is too low", "abcde", With{Shift(3, 0)}, "0, 1, 2, out-of-place 3-3, 4 after loss"},
 		{"no offset is free for a batch that is too low", "abc", With{batch(1, 1), batch(3, 3), nothingElse}, "0, 1, 2, out-of-place, 3 after loss"},
@@ -156,7 +170,8 @@ func TestWhatAReaderLeavesOut(t *testing.T) {
 	}.check(t, readWith(intact.Options{}))
 }
 
-// With an Assessor, the end of a log is no loss if sanity-check passes it.
+// With an Assessor, a torn end is reported as being-written instead of as damage if a crash explains it, so that sanity-check passes
+// it. See read for the result.
 func TestAnEndThatIsExpectedAfterACrash(t *testing.T) {
 	unflushed := With{nothingElse, Checkpointed(1)}
 	rows{
@@ -167,12 +182,15 @@ func TestAnEndThatIsExpectedAfterACrash(t *testing.T) {
 	}.check(t, func(r replica) string { return r.read(intact.Options{Assessor: assess.In(r.store)}) })
 }
 
+// epoch overwrites the leader epoch of the batch at an offset, which no checksum covers.
 func epoch(offset int64, to uint32) Change {
 	return Edit(offset, func(b []byte) { binary.BigEndian.PutUint32(b[12:], to) })
 }
 
+// With Heal, a Reader corrects one flipped bit in a batch, and leaves out any greater damage. See read for the result.
 func TestHealing(t *testing.T) {
 	rows{
+		// The checksum shows which bit has flipped.
 		{"a flipped bit", "abc", With{Flip(1)}, "0, 1 by bit, 2"},
 		{"the first batch", "ab", With{Flip(0)}, "0 by bit, 1"},
 		{"the last batch", "ab", With{Flip(1)}, "0, 1 by bit"},
@@ -180,57 +198,64 @@ func TestHealing(t *testing.T) {
 		{"more than a bit", "abc", With{Corrupt(1)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 		{"damage precedes the healed batch", "abcd", With{Corrupt(1), Flip(2)}, "0, batch-crc-mismatch 1-1, 2 by bit after loss, 3"},
 		{"damage follows the healed batch", "abcd", With{Flip(1), Corrupt(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
-		{"its damaged range goes on with garbage", "abcd", With{Flip(1), garble(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
-		{"damage is at that position of another log", "ab|cde", With{Corrupt(1), Flip(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, 3 by bit, 4"},
+		{"garbage follows the healed batch", "abcd", With{Flip(1), garble(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
+		{"another log has damage at the same position", "ab|cde", With{Corrupt(1), Flip(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, 3 by bit, 4"},
 		{"the healed batch is below its segment", "a.|cd", With{Flip(2), Shift(2, 1)}, "0, batch-crc-mismatch 2-2, 3 after loss"},
 
+		// No checksum covers the base offset, so the neighbours show the bit. 65 differs from 1 in one bit, and 97 in two.
 		{"a bit of the base offset", "abc", With{Shift(1, 65)}, "0, 1 by bit, 2"},
 		{"two bits of the base offset", "abc", With{Shift(1, 97)}, "0, out-of-place 1-1, 2 after loss"},
 		{"a bit of both the offset and the value", "abc", With{Flip(1), Shift(1, 65)}, "0, out-of-place 1-1, 2 after loss"},
 		{"a bit of the offset of a compressed message", "", With{Write("0.log", slices.Concat(wrapper(0, 1), wrapper(66, 67), wrapper(4, 5)))}, "0, 2 by bit, 4"},
+
+		// A leader epoch is only corrected between two batches of the same epoch, here 0. Otherwise it stays as it is.
 		{"a bit of the leader epoch", "abc", With{epoch(1, 4)}, "0, 1 by bit, 2"},
 		{"two bits of the leader epoch", "abc", With{epoch(1, 5)}, "0, 1, 2"},
 		{"a new leader has written the rest", "a/bc", nil, "0, 1, 2"},
-		{"no batch precedes that epoch", "ab", With{epoch(0, 4)}, "0, 1"},
-		{"no batch follows that epoch", "ab", With{epoch(1, 4)}, "0, 1"},
+		{"a bit of the first batch's epoch", "ab", With{epoch(0, 4)}, "0, 1"},
+		{"a bit of the last batch's epoch", "ab", With{epoch(1, 4)}, "0, 1"},
 	}.check(t, readWith(intact.Options{Heal: true}))
 }
 
-// The batch at offset 1 has three records, and the second one is damaged in more than a bit.
+// The batch at offset 1 has three records, and the second one is damaged in more than a bit. Heal alone leaves it out. Unproved
+// returns it if all records can be read, but still reports the damage. Rescue keeps its other records. See read for the result.
 func TestBatchesThatNoChecksumConfirms(t *testing.T) {
 	value := strings.Repeat("v", 50)
+	const recordSize = 58
+	// withDamage overwrites the second record from a position in it, and appends a batch with the offset next.
 	withDamage := func(at int, next int64) With {
 		batch := batchtest.NewBatch(1, 1000, batchtest.KV("a", value), batchtest.KV("b", value), batchtest.KV("c", value)).Encode()
-		copy(batch[recordbatch.HeaderSize+58+at:], "\xff\xff\xff")
+		copy(batch[recordbatch.HeaderSize+recordSize+at:], "\xff\xff\xff")
 		return With{Append("0.log", batch), Append("0.log", batchtest.OneRecord(next))}
 	}
 	inValue, inLength := withDamage(20, 4), withDamage(0, 4)
 	rows{
-		{"all its records can be read", "a", inValue, "0, batch-crc-mismatch 1-3, 4 after loss"},
+		{"all records can be read", "a", inValue, "0, batch-crc-mismatch 1-3, 4 after loss"},
 		{"one record can't be read", "a", inLength, "0, batch-crc-mismatch 1-3, 4 after loss"},
 	}.check(t, readWith(intact.Options{Heal: true}))
 	rows{
-		{"the caller accepts it unproved", "a", inValue, "0, 1 by unproved, batch-crc-mismatch 1-3, 4 after loss"},
-		{"it overlaps the next batch", "a", withDamage(20, 3), "0, batch-crc-mismatch 1-2, 3 after loss"},
-		{"it is the last batch", "ab", With{Edit(1, func(b []byte) { copy(b[100:], "damage") })}, "0, 1 by unproved, batch-crc-mismatch 1-1"},
+		{"the caller accepts an unproved batch", "a", inValue, "0, 1 by unproved, batch-crc-mismatch 1-3, 4 after loss"},
+		{"the unproved batch overlaps the next one", "a", withDamage(20, 3), "0, batch-crc-mismatch 1-2, 3 after loss"},
+		{"the unproved batch ends the log", "ab", With{Edit(1, func(b []byte) { copy(b[100:], "damage") })}, "0, 1 by unproved, batch-crc-mismatch 1-1"},
 	}.check(t, readWith(intact.Options{Unproved: true}))
 	rows{
 		{"the caller rescues the other records", "a", inLength, "0, 1 by records, 4"},
 	}.check(t, readWith(intact.Options{Heal: true, Rescue: true}))
 }
 
-// The result says how the log ends, where its signs of compaction end, and how many batches healing would recover.
+// After the last batch, a Reader sums up the log. The result has how the log ends, the end offset of the last segment with signs of
+// compaction (or 0), and the number of batches that healing would recover.
 func TestWhatAReaderSaysAtTheEnd(t *testing.T) {
 	rows{
 		{"an intact log", "ab|c", nil, "intact 0 0"},
-		{"it ends in damage", "ab", With{Corrupt(1)}, "damaged 0 0"},
+		{"the log ends in damage", "ab", With{Corrupt(1)}, "damaged 0 0"},
 		{"a batch follows the damage", "abc", With{Corrupt(1)}, "intact 0 0"},
-		{"it ends with a wrong offset", "ab", With{Shift(1, 4097)}, "out of place 0 1"},
-		{"it ends with a duplicate", "ab", With{stored(0, 1, 1)}, "intact 0 0"},
+		{"a bit of the last base offset is flipped", "ab", With{Shift(1, 4097)}, "out of place 0 1"},
+		{"the log ends with a duplicate", "ab", With{stored(0, 1, 1)}, "intact 0 0"},
 		{"a bit is flipped", "abc", With{Flip(1)}, "intact 0 1"},
 		{"a segment has a gap", "a.c.|e", nil, "intact 4 0"},
 		{"a segment has an emptied batch", "(A)b|c", nil, "intact 2 0"},
-		{"the gap is between segments", "a.|c", nil, "intact 0 0"},
+		{"a gap between segments is no sign of compaction", "a.|c", nil, "intact 0 0"},
 	}.check(t, func(r replica) string {
 		reader := intact.NewReader(r.Context(), r.logs, intact.Options{CountHealable: true})
 		defer reader.Close()
@@ -246,24 +271,26 @@ func TestWhatAReaderSaysAtTheEnd(t *testing.T) {
 	})
 }
 
-// The result has the batches before which a batch with the offset 3 may have been.
+// Damaged batches with plausible headers can only hide the base offsets from their first to their last. Any other damage may hide any
+// offset. The result lists the intact batches that follow damage which may hide a batch at offset 3.
 func TestWhatDamageMayHide(t *testing.T) {
 	rows{
 		{"there is no damage", "ab..e", nil, "[]"},
-		{"the damaged batch had that offset", "a..de", With{Corrupt(3)}, "[4]"},
-		{"it had another offset", "ab..e", With{Corrupt(1)}, "[]"},
-		{"two damaged batches surround it", "ab..ef", With{Corrupt(1), Corrupt(4)}, "[5]"},
-		{"both are before it", "abc.e", With{Corrupt(1), Corrupt(2)}, "[]"},
-		{"the bytes are no batch", "ab..e", With{garble(1)}, "[4]"},
-		{"they begin the log", "a...e", With{garble(0)}, "[4]"},
-		{"a damaged batch follows such bytes", "abc.e", With{garble(1), Corrupt(2)}, "[4]"},
-		{"such bytes follow a damaged batch", "abc.e", With{Corrupt(1), garble(2)}, "[4]"},
+		{"the damaged batch had offset 3", "a..de", With{Corrupt(3)}, "[4]"},
+		{"the damaged batch had another offset", "ab..e", With{Corrupt(1)}, "[]"},
+		{"two damaged batches surround offset 3", "ab..ef", With{Corrupt(1), Corrupt(4)}, "[5]"},
+		{"two damaged batches precede offset 3", "abc.e", With{Corrupt(1), Corrupt(2)}, "[]"},
+		{"the damage is garbage", "ab..e", With{garble(1)}, "[4]"},
+		{"garbage begins the log", "a...e", With{garble(0)}, "[4]"},
+		{"a damaged batch follows garbage", "abc.e", With{garble(1), Corrupt(2)}, "[4]"},
+		{"garbage follows a damaged batch", "abc.e", With{Corrupt(1), garble(2)}, "[4]"},
 		{"the damaged header goes back", "abc.e", With{Corrupt(2), Shift(2, 1)}, "[4]"},
 		{"the damaged header reaches the next batch", "ab..e", With{Corrupt(1), Shift(1, 4)}, "[4]"},
 	}.check(t, where(intact.Options{MayBeCompacted: true}, func(e *intact.Entry) bool { return e.MayHide(3) }))
 }
 
-// Intact batches between two unrecognisable ranges may only be the value of a damaged record.
+// Intact batches between two unrecognisable ranges may only be the value of a damaged record. The result lists the offsets of such
+// unproved batches.
 func TestWhichBatchesAreUnproved(t *testing.T) {
 	rows{
 		{"garbage is on both sides", "abcde", With{garble(1), garble(3)}, "[2]"},
@@ -273,34 +300,44 @@ func TestWhichBatchesAreUnproved(t *testing.T) {
 	}.check(t, where(intact.Options{Heal: true}, func(e *intact.Entry) bool { return !e.Proved() }))
 }
 
+// A batch with gaps on both sides has no neighbour that confirms its offset. And a batch only counts as following a gap if its own
+// file skips offsets without damage. The result lists the offsets of these batches.
 func TestGapsBesideABatch(t *testing.T) {
 	rows{
+		// OffsetUnconfirmed
 		{"gaps on one side", "a.cd.fg", nil, "[]"},
 		{"gaps on both sides", "a.c.ef", nil, "[2]"},
 	}.check(t, where(intact.Options{MayBeCompacted: true}, (*intact.Entry).OffsetUnconfirmed))
 	rows{
+		// AfterGap
 		{"a gap in a file", "a.c|d", nil, "[2]"},
 		{"a gap between files", "a.|cd", nil, "[]"},
 		{"damage", "abc", With{Corrupt(1)}, "[]"},
 	}.check(t, where(intact.Options{}, (*intact.Entry).AfterGap))
 }
 
+// A Reader can begin at an offset or a byte position. It skips earlier segments, and earlier batches as far as the index allows. What
+// it skips is neither damage nor a gap. See read for the result.
 func TestReadingAPartOfALog(t *testing.T) {
 	rows{
+		// The reading begins at offset 4.
 		{"the index leads to the offset", "ab|cdef", nil, "4, 5"},
 		{"the offset begins a segment", "ab|cd|ef", nil, "4, 5"},
 		{"the segment has no index", "ab|cdef", With{Remove("2.index")}, "2, 3, 4, 5"},
 		{"damage before the offset isn't read", "ab|cdef", With{Corrupt(0), Corrupt(2)}, "4, 5"},
 	}.check(t, readWith(intact.Options{From: 4}))
 	rows{
+		// The reading begins at the position of the third batch.
 		{"from a position", "abcd", nil, "2, 3"},
-		{"that batch is damaged", "abcd", With{Corrupt(2)}, "batch-crc-mismatch 2-2, 3 after loss"},
+		{"the batch at the position is damaged", "abcd", With{Corrupt(2)}, "batch-crc-mismatch 2-2, 3 after loss"},
 	}.check(t, readWith(intact.Options{FromPosition: 2 * batchSize}))
 	rows{
+		// The reading begins at offset 2, and the result lists the batches that follow a gap.
 		{"the skipped batches are no gap", "abcd", nil, "[]"},
 		{"a log that is read whole shows its gap", ".bcd", With{Empty("0.index")}, "[1]"},
 	}.check(t, where(intact.Options{From: 2}, (*intact.Entry).AfterGap))
 	rows{
+		// Only the first log is read, but the name of the second one still limits its offsets.
 		{"a batch reaches into a segment that isn't read", "abc|d", With{Rename("3.log", "2.log"), nothingElse}, "0, 1, out-of-place 2-2"},
 	}.check(t, func(r replica) string {
 		r.logs = intact.Logs(r.listing.Logs()[:1], r.listing)
@@ -308,7 +345,8 @@ func TestReadingAPartOfALog(t *testing.T) {
 	})
 }
 
-// The first log stands for a disk image, in which a search has found ranges of batches.
+// The first log stands for a disk image, in which a search has found ranges of batches. A Reader reads only those ranges, counts what
+// is between two of them as a loss, and joins the pieces of a batch. See read for the result.
 func TestCarvedLogs(t *testing.T) {
 	type parts = [][2]int64 // positions
 	carved := func(logs ...parts) func(replica) string {
@@ -326,33 +364,37 @@ func TestCarvedLogs(t *testing.T) {
 	}
 	rows{
 		{"one range", "abcd", nil, "1, 2"},
-		{"its last batch has a flipped bit", "abcd", With{Flip(2)}, "1, 2 by bit"},
+		{"the last batch of the range has a flipped bit", "abcd", With{Flip(2)}, "1, 2 by bit"},
 	}.check(t, carved(parts{{batchSize, 3 * batchSize}}))
 	rows{{"two ranges", "abcd", nil, "0, 2 after loss"}}.check(t, carved(parts{{0, batchSize}}, parts{{2 * batchSize, 3 * batchSize}}))
 	rows{{"a batch in two pieces", "ab", With{stored(1, 0, 1)}, "1"}}.check(t, carved(parts{{0, 100}, {2*batchSize + 100, 3 * batchSize}}))
 }
 
-// A repair takes these as evidence that no transaction marker was lost. The end is −1 unless the last batch is intact.
+// A repair needs evidence that no transaction marker was lost. A damaged batch only gives that if its header fits its neighbours, and
+// neither its size nor its attributes are a marker's. The result has the number of such batches, and the log's end offset, which is -1
+// unless the last batch is intact.
 func TestRemainsOf(t *testing.T) {
+	const attributes, markerBits = 22, 0x30 // the low byte of a batch's attributes, and its transactional and control bits
 	rows{
 		{"an intact log", "ab", nil, "0 damaged, end 2"},
 		{"an empty log", "", nil, "0 damaged, end -1"},
 		{"a damaged data batch", "abc", With{Corrupt(1)}, "1 damaged, end 3"},
-		{"it is the last one", "ab", With{Corrupt(1)}, "1 damaged, end -1"},
-		{"its offset is too high", "abc", With{Corrupt(1), Shift(1, 77)}, "0 damaged, end 3"},
-		{"its offset is too low", "abcd", With{Corrupt(2), Shift(2, 0)}, "0 damaged, end 4"},
+		{"the damaged batch is the last one", "ab", With{Corrupt(1)}, "1 damaged, end -1"},
+		{"the damaged batch's offset is too high", "abc", With{Corrupt(1), Shift(1, 77)}, "0 damaged, end 3"},
+		{"the damaged batch's offset is too low", "abcd", With{Corrupt(2), Shift(2, 0)}, "0 damaged, end 4"},
 		{"a damaged marker", "A+c", With{Corrupt(1)}, "0 damaged, end 3"},
-		{"a marker with damaged attributes", "A+c", With{Edit(1, func(b []byte) { b[22] = 0 })}, "0 damaged, end 3"},
-		{"the damaged attributes say that it is a marker", "abc", With{Edit(1, func(b []byte) { b[22] = 0x30 })}, "0 damaged, end 3"},
-		{"bytes that are no batch", "abc", With{garble(1)}, "0 damaged, end 3"},
-		{"such bytes follow a damaged batch", "abcd", With{Corrupt(1), garble(2)}, "0 damaged, end 4"},
+		{"a marker with damaged attributes", "A+c", With{Edit(1, func(b []byte) { b[attributes] = 0 })}, "0 damaged, end 3"},
+		{"a data batch with a marker's attributes", "abc", With{Edit(1, func(b []byte) { b[attributes] = markerBits })}, "0 damaged, end 3"},
+		{"garbage", "abc", With{garble(1)}, "0 damaged, end 3"},
+		{"garbage follows a damaged batch", "abcd", With{Corrupt(1), garble(2)}, "0 damaged, end 4"},
 	}.check(t, func(r replica) string {
 		remains := intact.RemainsOf(r.Context(), r.listing.Segments[0].Log, 0)
 		return fmt.Sprintf("%d damaged, end %d", len(remains.Data), remains.End)
 	})
 }
 
-// The result has the batches up to offset 1, then those up to 4 after skipping 2, and the next one.
+// A Cursor continues where its last portion has ended. The test reads up to offset 1, skips offset 2, reads up to 4, and peeks at the
+// next batch. The result has the offsets of these three portions, separated by "|".
 func TestACursorReadsInPortions(t *testing.T) {
 	rows{
 		{"a longer log", "abcdef", nil, "0 1 | 3 4 | 5"},
@@ -379,22 +421,24 @@ func TestACursorReadsInPortions(t *testing.T) {
 	})
 }
 
-// Zeros that reach into the base offset 0x0125 leave 0x25. Here they precede a batch that seems to have the offset 2.
+// Zeros may reach into the next base offset, so a batch that says 2 after them may have had 258 (0x0102). It is left out if the log
+// has room for it at 258, and nothing confirms the 2. See read for the result.
 func TestAnOffsetAfterZeros(t *testing.T) {
 	then := func(offset int64) Change {
 		return With{Zero(1), nothingElse, Append("0.log", batchtest.OneRecord(offset))}
 	}
 	rows{
-		{"the next batch follows it", "abc", With{then(3)}, "0, log-zero-hole 1-1, 2 after loss, 3"},
+		{"the next batch confirms the offset", "abc", With{then(3)}, "0, log-zero-hole 1-1, 2 after loss, 3"},
 		{"the next batch leaves no room for 258", "abc", With{then(258)}, "0, log-zero-hole 1-1, 2 after loss, 258"},
-		{"it leaves room", "abc", With{then(259)}, "0, log-zero-hole 1-1, out-of-place 2-2, 259 after loss"},
+		{"the next batch leaves room for 258", "abc", With{then(259)}, "0, log-zero-hole 1-1, out-of-place 2-2, 259 after loss"},
 		{"no batch follows", "abc", With{Zero(1), nothingElse}, "0, log-zero-hole 1-1, 2 after loss"},
-		{"a snapshot confirms it", "abc", With{then(259), Write("3.snapshot", batchtest.Snapshot())}, "0, log-zero-hole 1-1, 2 after loss, 259"},
+		{"a snapshot confirms the offset", "abc", With{then(259), Write("3.snapshot", batchtest.Snapshot())}, "0, log-zero-hole 1-1, 2 after loss, 259"},
 		{"other damage leaves the offset alone", "abc", With{garble(1), nothingElse, Append("0.log", batchtest.OneRecord(259))}, "0, log-garbage 1-1, 2 after loss, 259"},
 	}.check(t, readWith(intact.Options{MayBeCompacted: true}))
 }
 
-// A caller may give a misfit another place, but has no use for a duplicate.
+// OnMisfit gets the intact batches that are left out, because a caller may give them another place. It gets no duplicate. The result
+// lists their stored offsets.
 func TestWhichBatchesAreMisfits(t *testing.T) {
 	rows{
 		{"a wrong offset", "abc", With{Shift(1, 77)}, "[77]"},
@@ -406,7 +450,8 @@ func TestWhichBatchesAreMisfits(t *testing.T) {
 	})
 }
 
-// The result has each log's base offset and that of the next segment, or "unnamed".
+// Logs sorts single files by the base offsets in their names. The result has each log's base offset and that of the next one (-1 for
+// none), or "unnamed" if the file isn't named like a segment's log.
 func TestLogsOfSingleFiles(t *testing.T) {
 	c := Changed(t, "ab|c", Copy("0.log", "t-0/-0000000000000000005.log"))
 	for names, want := range map[string]string{
@@ -442,7 +487,8 @@ func TestNilAndEmptyAreHarmless(t *testing.T) {
 	}
 }
 
-// The broker has appended again after a failed append, so the log goes back.
+// The broker has appended again after a failed append, so the log goes back. The later batches replace the earlier ones, unless they
+// are the same, and inherit any loss before those. See read for the result.
 func TestALogThatGoesBack(t *testing.T) {
 	again := func(offsets ...int64) (changes With) {
 		for _, offset := range offsets {
@@ -451,9 +497,9 @@ func TestALogThatGoesBack(t *testing.T) {
 		return With{changes, nothingElse}
 	}
 	rows{
-		{"it replaces the last two", "abc", again(1, 2, 3), "0, overlap 1-1, overlap 2-2, 1, 2, 3"},
+		{"new batches replace the last two", "abc", again(1, 2, 3), "0, overlap 1-1, overlap 2-2, 1, 2, 3"},
 		{"the earlier batches follow a gap", "a.cd", again(2, 3, 4), "0, overlap 2-2, overlap 3-3, 2, 3, 4"},
-		{"it only repeats batches", "abcd", With{stored(0, 1, 2, 1, 2, 3)}, "0, 1, 2, duplicate 1-1, duplicate 2-2, 3"},
+		{"the log only repeats batches", "abcd", With{stored(0, 1, 2, 1, 2, 3)}, "0, 1, 2, duplicate 1-1, duplicate 2-2, 3"},
 		{"damage precedes a refused batch", "abc", With{Corrupt(1), again(2, 3)}, "0, batch-crc-mismatch 1-1, overlap 2-2, 2 after loss, 3"},
 		{"damage precedes a replaced series", "abcd", With{Corrupt(1), again(2, 3, 4)}, "0, batch-crc-mismatch 1-1, overlap 2-2, overlap 3-3, 2 after loss, 3, 4"},
 	}.check(t, readWith(intact.Options{LookAhead: true}))
@@ -475,17 +521,20 @@ func (r replica) firstBatch() *intact.Entry {
 	return drain(r, reader)[0]
 }
 
+// The header of a compressed v1 message has only its last offset, so a Reader decodes it to find the first one, and whether records
+// are missing. The result is its range of offsets.
 func TestTheOffsetsOfACompressedMessage(t *testing.T) {
 	rows{
-		{"it has all records", "", With{Write("0.log", wrapper(0, 1, 2))}, "0-2"},
-		{"the cleaner has removed one", "", With{Write("0.log", wrapper(0, 2))}, "0-2, compacted"},
+		{"the message has all records", "", With{Write("0.log", wrapper(0, 1, 2))}, "0-2"},
+		{"the cleaner has removed a record", "", With{Write("0.log", wrapper(0, 2))}, "0-2, compacted"},
 	}.check(t, func(r replica) string {
 		e := r.firstBatch()
 		return Those(If(true, fmt.Sprint(e.First, "-", e.Last)), If(e.Compacted(), "compacted"))
 	})
 }
 
-// Unlike a batch of v2, a compressed message loses its last offset if the cleaner removes that record.
+// Unlike a batch of v2, a compressed message loses its last offset if the cleaner removes that record. The result is whether the
+// offsets 0-1 agree with 0-2, first in a log that isn't compacted, and then in one that is.
 func TestCompressedMessagesWithOtherOffsetsMayAgree(t *testing.T) {
 	rows{{"only below the cleaner's offset", "", With{Write("0.log", wrapper(0, 1))}, "false true"}}.check(t, func(r replica) string {
 		e, longer := r.firstBatch(), &intact.Entry{First: 0, Last: 2}
@@ -493,7 +542,7 @@ func TestCompressedMessagesWithOtherOffsetsMayAgree(t *testing.T) {
 	})
 }
 
-// Go panics if an iterator goes on after a break.
+// Go panics if an iterator goes on after a break. The result is the offset of the cursor's next batch after one.
 func TestTheCallerCanStopReading(t *testing.T) {
 	rows{{"at the first batch", "ab", nil, "1"}}.check(t, func(r replica) string {
 		cursor := intact.NewCursor(intact.Read(r.Context(), r.logs, intact.Options{}))
@@ -505,7 +554,8 @@ func TestTheCallerCanStopReading(t *testing.T) {
 	})
 }
 
-// The result has the batches that are kept after 100 zeros.
+// Zeros may have cleared a part of the next base offset. That batch is only kept if a neighbour confirms its offset, or leaves no room
+// for a higher one. The result lists the offsets of all batches that are kept.
 func TestWhatConfirmsAnOffsetAfterZeros(t *testing.T) {
 	afterZeros := func(offsets ...int64) With {
 		changes := With{Zeros("0.log", 100), Empty("t-0/*index"), Checkpointed(None)}
@@ -515,11 +565,11 @@ func TestWhatConfirmsAnOffsetAfterZeros(t *testing.T) {
 		return changes
 	}
 	rows{
-		{"it continues the batch before them", "a", afterZeros(1, 600), "[0 1 600]"},
-		{"it doesn't", "a", afterZeros(2, 600), "[0 600]"},
-		{"it is zero, and nothing follows", "", afterZeros(0), "[]"},
+		{"the offset continues the batch before the zeros", "a", afterZeros(1, 600), "[0 1 600]"},
+		{"the offset has gaps on both sides", "a", afterZeros(2, 600), "[0 600]"},
+		{"the offset is zero, and nothing follows", "", afterZeros(0), "[]"},
 		{"the name of the next segment leaves no room", "a", With{afterZeros(2), Write("4.log", slices.Concat(batchtest.OneRecord(600), batchtest.OneRecord(601)))}, "[0 2 600 601]"},
-		{"it is zero, and the next batch continues it", "", afterZeros(0, 1), "[0 1]"},
+		{"the offset is zero, and the next batch continues it", "", afterZeros(0, 1), "[0 1]"},
 	}.check(t, where(intact.Options{MayBeCompacted: true}, func(*intact.Entry) bool { return true }))
 }
 
@@ -529,30 +579,34 @@ func batch(first, last int64) Change {
 	return Append("0.log", batchtest.NewBatch(first, 1, records...).Encode())
 }
 
-// The third batch begins with the last offset of the second one. If it would fit where it is stored, that offset is damaged.
+// The third batch begins with the last offset of the second one, and is left out. If there is room for it before the fourth batch, its
+// base offset counts as damaged, and its records as lost. See read for the result.
 func TestABatchThatOverlapsItsPredecessor(t *testing.T) {
 	overlapping := With{batch(0, 2), batch(3, 8), batch(8, 9)}
 	rows{
-		{"the log continues from it", "", With{overlapping, batch(10, 10)}, "0, 3, overlap 8-9, 10"},
-		{"it would exactly fit", "", With{overlapping, batch(11, 11)}, "0, 3, out-of-place 9-10, 11 after loss"},
-		{"there is more room than it needs", "", With{overlapping, batch(20, 20), batch(21, 21)}, "0, 3, out-of-place 9-19, 20 after loss, 21"},
+		{"the log continues from the third batch", "", With{overlapping, batch(10, 10)}, "0, 3, overlap 8-9, 10"},
+		{"the third batch would exactly fit", "", With{overlapping, batch(11, 11)}, "0, 3, out-of-place 9-10, 11 after loss"},
+		{"there is more room than the third batch needs", "", With{overlapping, batch(20, 20), batch(21, 21)}, "0, 3, out-of-place 9-19, 20 after loss, 21"},
 	}.check(t, readWith(intact.Options{}))
 }
 
-// Offset 1 is missing, and a batch that has it is stored at the end. The result has the batches that are moved there.
+// Offset 1 is missing, and a batch that has it is stored at the end. It is moved into the gap if it fits, and is in the same segment.
+// The result lists the offsets of the moved batches.
 func TestWhichBatchesFillAnEarlierGap(t *testing.T) {
 	rows{
-		{"it fits exactly", "a.cd", With{batch(1, 1)}, "[1]"},
-		{"it reaches past the gap", "a.cd", With{batch(1, 2)}, "[]"},
-		{"it is in a later segment", "a.c|d", With{Append("3.log", batchtest.OneRecord(1))}, "[]"},
+		{"the batch fits exactly", "a.cd", With{batch(1, 1)}, "[1]"},
+		{"the batch reaches past the gap", "a.cd", With{batch(1, 2)}, "[]"},
+		{"the batch is in a later segment", "a.c|d", With{Append("3.log", batchtest.OneRecord(1))}, "[]"},
 	}.check(t, where(intact.Options{}, func(e *intact.Entry) bool { return e.Moved }))
 }
 
-// With gaps, the offsets 0, 5, 2, 9 may have been 0, 1, 2, 9 as well as 0, 5, 6, 9. Both differ in one bit.
+// With gaps, the offsets 0, 5, 2, 9 may have been 0, 1, 2, 9 as well as 0, 5, 6, 9. Both differ in one bit, so neither batch is
+// healed, and the report says that the other one may be wrong. The result lists the phrases of that report, and is "" if the batch is
+// healed.
 func TestEitherOfTwoBatchesMayHaveTheWrongOffset(t *testing.T) {
 	rows{
 		{"the log has no gap", "abcd", With{Shift(1, 5), nothingElse}, ""},
-		{"it has room for both", "abc......j", With{Shift(1, 5), nothingElse}, "probably damaged, may be the wrong one instead"},
+		{"the log has room for both corrections", "abc......j", With{Shift(1, 5), nothingElse}, "probably damaged, may be the wrong one instead"},
 	}.check(t, func(r replica) string {
 		var messages string
 		o := intact.Options{Heal: true, MayBeCompacted: true, OnLeft: func(l *intact.Left) { messages += l.Message }}
@@ -577,20 +631,22 @@ func (r replica) unnamed() replica {
 	return r
 }
 
-// Without a base offset in its name, only an earlier batch of the same file shows which offsets damage had.
+// Without a base offset in the file's name, only an earlier batch of the same file shows which offsets damage had. Otherwise the
+// report has the stored offset, here 77. See read for the result.
 func TestFilesThatArentNamedLikeSegments(t *testing.T) {
 	rows{
 		{"a damaged header follows a batch", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
-		{"it begins the file", "abc", With{Corrupt(0), Shift(0, 77)}, "batch-crc-mismatch 77-77, 1 after loss, 2"},
-		{"it begins a later file", "a|bc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 77-77, 2 after loss"},
+		{"a damaged header begins the file", "abc", With{Corrupt(0), Shift(0, 77)}, "batch-crc-mismatch 77-77, 1 after loss, 2"},
+		{"a damaged header begins a later file", "a|bc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 77-77, 2 after loss"},
 		{"a wrong offset follows a batch", "abcd", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss, 3"},
-		{"that offset begins the file", "abcd", With{Shift(0, 77)}, "out-of-place 77-77, 1 after loss, 2, 3"},
-		{"only the next file contradicts it", "ab|cd", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss, 3"},
+		{"a wrong offset begins the file", "abcd", With{Shift(0, 77)}, "out-of-place 77-77, 1 after loss, 2, 3"},
+		{"only the next file contradicts a wrong offset", "ab|cd", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss, 3"},
 	}.check(t, func(r replica) string { return r.unnamed().read(intact.Options{}) })
 	rows{{"no index leads to an offset", "abcd", nil, "0, 1, 2, 3"}}.check(t, func(r replica) string {
 		return r.unnamed().read(intact.Options{From: 2})
 	})
-	rows{{"its first offset is no gap", "~~cd", nil, "[]"}}.check(t, func(r replica) string {
+	// The result lists the batches that follow a gap.
+	rows{{"a first offset above 0 is no gap", "~~cd", nil, "[]"}}.check(t, func(r replica) string {
 		return where(intact.Options{}, (*intact.Entry).AfterGap)(r.unnamed())
 	})
 }
@@ -602,11 +658,12 @@ func TestASegmentThatIsGivenAloneUsesItsIndex(t *testing.T) {
 	})
 }
 
-// The result is what the healed batch at offset 2 reports when another replica supplies it, as positions in batches.
+// If another replica supplies the healed batch at offset 2, only the bytes of that batch are reported as left out. The result is their
+// range of positions, in units of batchSize.
 func TestAHealedBatchGivesWayToAnUntouchedOne(t *testing.T) {
 	rows{
-		{"it is the only damage", "abcde", With{Flip(2)}, "2 to 3"},
-		{"its neighbours are damaged too", "abcde", With{Corrupt(1), Flip(2), Corrupt(3)}, "2 to 3"},
+		{"the healed batch is the only damage", "abcde", With{Flip(2)}, "2 to 3"},
+		{"both neighbours are damaged too", "abcde", With{Corrupt(1), Flip(2), Corrupt(3)}, "2 to 3"},
 	}.check(t, func(r replica) string {
 		var reported []string
 		o := intact.Options{Heal: true, OnLeft: func(l *intact.Left) {
@@ -623,11 +680,12 @@ func TestAHealedBatchGivesWayToAnUntouchedOne(t *testing.T) {
 	})
 }
 
-// The caller only takes the first batch. The second log can't be opened, which shows whether the Reader has come to it.
+// A Reader only scans ahead until its window is full. The caller takes one batch, and the result is whether the Reader has come to the
+// second log, which shows because that log can't be opened.
 func TestAReaderOnlyScansALittleAhead(t *testing.T) {
 	rows{
 		{"the first log is short", "a|b", With{Unreadable("1.log")}, "true"},
-		{"it is longer than the window", strings.Repeat("a", 200) + "|b", With{Unreadable("200.log")}, "false"},
+		{"the first log is longer than the window", strings.Repeat("a", 200) + "|b", With{Unreadable("200.log")}, "false"},
 	}.check(t, func(r replica) string {
 		reader := intact.NewReader(r.Context(), r.logs, intact.Options{})
 		_, err := reader.Next()
@@ -647,8 +705,8 @@ func (f badFirstSector) ReadAt(p []byte, position int64) (int, error) {
 	return f.Opened.ReadAt(p, position)
 }
 
-// The first sector of the log has 4096 bytes, and so ends inside the batch at offset 7, whose rest is garbage.
-// The neighbours only show the offsets of both ranges together.
+// The first sector of the log has 4096 bytes, and so ends inside the batch at offset 7, whose rest is garbage. The neighbours only
+// show the offsets of both ranges together. The Reader returns the later batches, and fails at the end. See read for the result.
 func TestABadSectorOnlyCostsItsBatches(t *testing.T) {
 	badSector := Do(func(c *Cluster) {
 		c.Options.Open = func(path string) (logdir.Opened, int64, error) {
@@ -679,8 +737,9 @@ func TestOnlyDamageWithAHeaderCountsAsABatch(t *testing.T) {
 	})
 }
 
+// The first piece has the first 100 bytes of a batch. The rest begins 100 bytes into the third batch of the file, at 1246.
 func TestABatchInTwoPiecesKnowsWhereBothAre(t *testing.T) {
-	rows{{"another batch is between them", "ab", With{stored(1, 0, 1)}, "0 to 100, and from 1246"}}.check(t, func(r replica) string {
+	rows{{"another batch is between the pieces", "ab", With{stored(1, 0, 1)}, "0 to 100, and from 1246"}}.check(t, func(r replica) string {
 		r.logs = []*intact.Log{intact.Carved(r.store.FS(), []intact.Range{
 			{File: r.Path("0.log"), Position: 0, EndPosition: 100},
 			{File: r.Path("0.log"), Position: 2*batchSize + 100, EndPosition: 3 * batchSize},

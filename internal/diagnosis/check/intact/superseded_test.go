@@ -11,6 +11,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
+// After a failed append, a broker writes another batch with the same base offset. The last attempt is kept, unless the log continues
+// from the first one, or a damaged base offset explains the second one as well.
 func TestTheBatchThatTheLogContinuesFromIsKept(t *testing.T) {
 	// Each batch is its base offset and its number of records. kept are indexes of batches.
 	type batches = [][2]int64
@@ -20,23 +22,26 @@ func TestTheBatchThatTheLogContinuesFromIsKept(t *testing.T) {
 		compacted bool
 		kept      []int64
 	}{
-		"a longer one":                         {stored: batches{{0, 2}, {0, 3}, {3, 1}}, kept: []int64{1, 2}},
-		"a shorter one":                        {stored: batches{{0, 4}, {0, 1}, {1, 1}}, kept: []int64{1, 2}},
-		"the later of equal ones":              {stored: batches{{0, 2}, {0, 2}, {2, 1}}, kept: []int64{1, 2}},
-		"the earlier one":                      {stored: batches{{0, 3}, {0, 2}, {3, 1}}, kept: []int64{0, 2}},
-		"the middle one":                       {stored: batches{{0, 1}, {0, 3}, {0, 2}, {3, 1}}, kept: []int64{1, 3}},
-		"in the middle of the log":             {stored: batches{{0, 1}, {1, 2}, {1, 3}, {4, 1}}, kept: []int64{0, 2, 3}},
-		"a damaged offset there":               {stored: batches{{0, 1}, {1, 2}, {1, 3}, {6, 1}}, kept: []int64{0, 1, 3}},
-		"before the next segment":              {stored: batches{{0, 2}, {0, 3}}, next: 3, kept: []int64{1}},
-		"that segment rules out a flipped bit": {stored: batches{{0, 4}, {0, 2}}, next: 2, kept: []int64{1}},
-		"that segment leaves room for all":     {stored: batches{{0, 3}, {0, 2}, {2, 1}}, next: 6, kept: []int64{0}},
-		"a damaged offset":                     {stored: batches{{0, 3}, {0, 2}, {5, 1}}, kept: []int64{0, 2}},
-		"at the end":                           {stored: batches{{0, 3}, {0, 2}}, kept: []int64{1}},
-		"perhaps a flipped bit":                {stored: batches{{0, 4}, {0, 2}}, kept: []int64{0}},
-		"perhaps after a gap":                  {stored: batches{{0, 3}, {0, 2}}, compacted: true, kept: []int64{0}},
-		"three at the end":                     {stored: batches{{0, 4}, {0, 4}, {0, 2}}, kept: []int64{2}},
-		"three before a gap":                   {stored: batches{{0, 1}, {0, 3}, {0, 2}, {5, 1}}, compacted: true, kept: []int64{2, 3}},
-		"more than the window holds":           {stored: slices.Repeat(batches{{0, 2}}, 200), kept: []int64{199}},
+		// A later batch or segment shows how the log continues.
+		"the log continues from a longer one":   {stored: batches{{0, 2}, {0, 3}, {3, 1}}, kept: []int64{1, 2}},
+		"the log continues from a shorter one":  {stored: batches{{0, 4}, {0, 1}, {1, 1}}, kept: []int64{1, 2}},
+		"both attempts have the same offsets":   {stored: batches{{0, 2}, {0, 2}, {2, 1}}, kept: []int64{1, 2}},
+		"the log continues from the first one":  {stored: batches{{0, 3}, {0, 2}, {3, 1}}, kept: []int64{0, 2}},
+		"the log continues from the middle one": {stored: batches{{0, 1}, {0, 3}, {0, 2}, {3, 1}}, kept: []int64{1, 3}},
+		"in the middle of the log":              {stored: batches{{0, 1}, {1, 2}, {1, 3}, {4, 1}}, kept: []int64{0, 2, 3}},
+		"a gap mid-log fits the second batch":   {stored: batches{{0, 1}, {1, 2}, {1, 3}, {6, 1}}, kept: []int64{0, 1, 3}},
+		"before the next segment":               {stored: batches{{0, 2}, {0, 3}}, next: 3, kept: []int64{1}},
+		"the next segment rules out a flip":     {stored: batches{{0, 4}, {0, 2}}, next: 2, kept: []int64{1}},
+		"the next segment leaves room for all":  {stored: batches{{0, 3}, {0, 2}, {2, 1}}, next: 6, kept: []int64{0}},
+		"a gap fits the second batch":           {stored: batches{{0, 3}, {0, 2}, {5, 1}}, kept: []int64{0, 2}},
+
+		// Nothing continues any attempt.
+		"two attempts end the log":            {stored: batches{{0, 3}, {0, 2}}, kept: []int64{1}},
+		"one flipped bit may have made 4 a 0": {stored: batches{{0, 4}, {0, 2}}, kept: []int64{0}},
+		"compaction allows any true offset":   {stored: batches{{0, 3}, {0, 2}}, compacted: true, kept: []int64{0}},
+		"three attempts end the log":          {stored: batches{{0, 4}, {0, 4}, {0, 2}}, kept: []int64{2}},
+		"three attempts precede a gap":        {stored: batches{{0, 1}, {0, 3}, {0, 2}, {5, 1}}, compacted: true, kept: []int64{2, 3}},
+		"more than the window holds":          {stored: slices.Repeat(batches{{0, 2}}, 200), kept: []int64{199}},
 	} {
 		s := batchtest.NewSegment(0)
 		for i, b := range c.stored {

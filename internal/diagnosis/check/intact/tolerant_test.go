@@ -101,7 +101,8 @@ func TestInterruptionDuringRetries(t *testing.T) {
 	}
 }
 
-// A read that begins in a bad sector still finds the end of the file.
+// The file has a bad first sector and 10 more bytes. A read finds the end of the file even if it begins in that sector, and only then
+// notes an error of the disk.
 func TestTolerantReportsTheEndOfTheFile(t *testing.T) {
 	r := &tolerant{r: &disk{bytes.NewReader(make([]byte, sector+10)), map[int64]bool{0: true}}}
 	for _, from := range []int64{sector, 0} {
