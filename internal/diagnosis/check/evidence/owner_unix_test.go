@@ -32,40 +32,47 @@ func runsAs(uid uint32, groups ...uint32) Change {
 	return Do(func(c *Cluster) { c.Options.User = &evidence.User{UID: uid, Groups: groups} })
 }
 
+// It is an error if the broker's user lacks a permission that startup needs. The broker doesn't own the files here, so the last digit
+// of a mode applies: with 0o666 it may write, with 0o644 only read, and with 0o600 neither.
 func TestThePermissionsThatABrokerNeeds(t *testing.T) {
 	const denied = "error owner-mismatch"
 	with := func(name string, mode fs.FileMode) With {
 		return With{Append(name, ""), openToAll, chmod(name, mode), runsAs(kafka, kafka)}
 	}
 	rows{
-		{"it may use a log", "a", with("0.log", 0o666), ""},
-		{"it may only read a log", "a", with("0.log", 0o644), denied},
-		{"it may only read an index", "a", with("0.index", 0o644), denied},
-		{"it may only read a swap file", "a", with("0.index.swap", 0o644), denied},
-		{"it only removes a deleted file", "a", with("0.index.deleted", 0o644), ""},
-		{"it only reads a snapshot", "a", with("1.snapshot", 0o644), ""},
-		{"it overwrites a temporary file", "a", with("t-0/leader-epoch-checkpoint.tmp", 0o644), denied},
-		{"it must read any file of a partition", "a", with("t-0/notes.txt", 0o600), denied},
-		{"it ignores a directory there", "a", With{Mkdir("t-0/old"), openToAll, chmod("t-0/old", 0o700), runsAs(kafka, kafka)}, ""},
-		{"it can't write to the partition", "a", With{openToAll, chmod("t-0", 0o755), runsAs(kafka, kafka)}, denied},
-		{"it replaces a checkpoint", "a", with(HighWatermarks, 0o644), ""},
-		{"it can't read a checkpoint", "a", with(HighWatermarks, 0o600), denied},
-		{"it can't take the lock", "a", with(".lock", 0o644), denied},
-		{"it ignores other files of the log dir", "a", with("notes.txt", 0o600), ""},
-		{"it only removes the clean-shutdown marker", "a", with(".kafka_cleanshutdown", 0o600), ""},
+		// In a partition, the broker must read every file, and write logs, indexes, temporary files and the directory.
+		{"a writable log", "a", with("0.log", 0o666), ""},
+		{"a read-only log", "a", with("0.log", 0o644), denied},
+		{"a read-only index", "a", with("0.index", 0o644), denied},
+		{"a read-only swap file", "a", with("0.index.swap", 0o644), denied},
+		{"a read-only deleted file is only removed", "a", with("0.index.deleted", 0o644), ""},
+		{"a read-only snapshot is only read", "a", with("1.snapshot", 0o644), ""},
+		{"a read-only temporary file can't be overwritten", "a", with("t-0/leader-epoch-checkpoint.tmp", 0o644), denied},
+		{"an unreadable file of any name fails startup", "a", with("t-0/notes.txt", 0o600), denied},
+		{"an unreadable subdirectory is ignored", "a", With{Mkdir("t-0/old"), openToAll, chmod("t-0/old", 0o700), runsAs(kafka, kafka)}, ""},
+		{"a read-only partition directory", "a", With{openToAll, chmod("t-0", 0o755), runsAs(kafka, kafka)}, denied},
 
+		// In the log dir itself, only Kafka's own files matter.
+		{"a read-only checkpoint is replaced by renaming", "a", with(HighWatermarks, 0o644), ""},
+		{"an unreadable checkpoint", "a", with(HighWatermarks, 0o600), denied},
+		{"a read-only lock can't be taken", "a", with(".lock", 0o644), denied},
+		{"an unreadable unknown file is ignored", "a", with("notes.txt", 0o600), ""},
+		{"an unreadable clean-shutdown marker is only removed", "a", with(".kafka_cleanshutdown", 0o600), ""},
+
+		// The user and its groups decide. If --user names no groups, access that depends on a group is a warning.
 		{"root may do anything", "a", With{with("0.log", 0o444), runsAs(0)}, ""},
-		{"it is in the group of a log", "a", With{with("0.log", 0o660), runsAs(kafka, uint32(os.Getgid()))}, ""},
-		{"it isn't in that group", "a", with("0.log", 0o660), denied},
-		{"it may be in that group", "a", With{with("0.log", 0o660), runsAs(kafka)}, "warning owner-mismatch"},
-		{"it may be in the group of the lock", "a", With{with(".lock", 0o660), runsAs(kafka)}, "warning owner-mismatch"},
-		{"no group would give it another file", "a", With{with("0.log", 0o644), chmod("t-0", 0o770), runsAs(kafka)}, denied},
-		{"a running broker evidently is", "a", With{with("0.log", 0o660), runsAs(kafka), Running}, ""},
-		{"a running broker is denied a log", "a", With{with("0.log", 0o644), Running}, denied},
+		{"the user is in the group of the log", "a", With{with("0.log", 0o660), runsAs(kafka, uint32(os.Getgid()))}, ""},
+		{"the user isn't in the group of the log", "a", with("0.log", 0o660), denied},
+		{"the user may be in the group of the log", "a", With{with("0.log", 0o660), runsAs(kafka)}, "warning owner-mismatch"},
+		{"the user may be in the group of the lock", "a", With{with(".lock", 0o660), runsAs(kafka)}, "warning owner-mismatch"},
+		{"a group may open the directory, but no group may write the log", "a", With{with("0.log", 0o644), chmod("t-0", 0o770), runsAs(kafka)}, denied},
+		{"a running broker evidently is in the group", "a", With{with("0.log", 0o660), runsAs(kafka), Running}, ""},
+		{"a running broker still gets an error for a certain denial", "a", With{with("0.log", 0o644), Running}, denied},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string { return findings(c, d) + mismatches(c, d) })
 }
 
-// Without --user, the owner of the checkpoints is the user who last ran the broker. Root owns the log of t-0.
+// Without --user, the owner of the checkpoints is the user who last ran the broker. Root owns the log of t-0, so that user can't write
+// it. That is an error, unless the log dir looks like a copy.
 func TestGuessingTheBrokersUser(t *testing.T) {
 	for _, row := range []struct {
 		name        string
@@ -73,9 +80,9 @@ func TestGuessingTheBrokersUser(t *testing.T) {
 		checkpoints bool // belong to the user kafka, and otherwise only meta.properties does
 		want        string
 	}{
-		{"it owns the checkpoints", nil, true, "error owner-mismatch"},
-		{"nobody may write to the log dir", With{chmod(".", 0o555)}, true, ""},
-		{"no broker has used the log dir", With{unused, Remove(LogStarts)}, false, ""},
+		{"the user kafka owns the checkpoints", nil, true, "error owner-mismatch"},
+		{"nobody may write to the log dir, so it is a protected copy", With{chmod(".", 0o555)}, true, ""},
+		{"no broker has used the log dir, so its user is only a guess", With{unused, Remove(LogStarts)}, false, ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := Changed(t, "a", openToAll, row.changes)
@@ -98,10 +105,11 @@ func TestGuessingTheBrokersUser(t *testing.T) {
 	}
 }
 
+// The message says "can't write" if the user may at least read the file, and otherwise "can't read".
 func TestWhichAccessIsDenied(t *testing.T) {
 	rows{
-		{"writing", "a", With{openToAll, chmod("0.log", 0o644), runsAs(kafka, kafka)}, "can't write"},
-		{"reading too", "a", With{openToAll, chmod("0.log", 0o600), runsAs(kafka, kafka)}, "can't read"},
+		{"the log is read-only", "a", With{openToAll, chmod("0.log", 0o644), runsAs(kafka, kafka)}, "can't write"},
+		{"the log is unreadable", "a", With{openToAll, chmod("0.log", 0o600), runsAs(kafka, kafka)}, "can't read"},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		return Phrases(stateOf(c, d, evidence.Known{}).Findings[0].Message, "can't write", "can't read")
 	})
@@ -130,39 +138,47 @@ func ownedBy(uid, gid int) Change {
 	})
 }
 
-// The result is the user and the group that a repair gives its new files.
+// Without --user, the broker's user is the owner of the checkpoints, unless that user can't write to the log dir. Root is the last
+// choice, because people restore files as root. The result is the user and the group that a repair gives its new files.
 func TestInferredUser(t *testing.T) {
 	names := map[uint32]string{root: "root", kafka: "kafka", other: "other", shared: "shared"}
 	ofKafka, ofRoot := ownedBy(kafka, kafka), With{Write("notes.txt", ""), ownedBy(root, root)}
 	rows{
+		// The owners of the files decide.
 		{"one user owns everything", "a", With{ofKafka}, "kafka:kafka"},
 		{"root has restored a checkpoint", "a", With{ofKafka, chown(HighWatermarks, root, root, 0o644)}, "kafka:kafka"},
 		{"root owns all but meta.properties", "a", With{ofRoot, chown("meta.properties", kafka, kafka, 0o644)}, "kafka:kafka"},
-		{"root owns all of Kafka's files", "a", With{ofRoot, chown("notes.txt", other, other, 0o644)}, "root:root"},
-		{"another user shares the log dir with it", "a", With{ofKafka, chown(".", other, shared, 0o775)}, "kafka:kafka"},
+		{"root owns all of Kafka's files, and other files don't count", "a", With{ofRoot, chown("notes.txt", other, other, 0o644)}, "root:root"},
+		{"another user owns the log dir, but shares it through a group", "a", With{ofKafka, chown(".", other, shared, 0o775)}, "kafka:kafka"},
 		{"another user has taken the log dir over", "a", With{ofKafka, chown(".", other, other, 0o755)}, "other:other"},
 
+		// --user names only the user. The group comes from the log dir, or else has the same id as the user.
 		{"the named user owns the log dir", "a", With{ofRoot, chown(".", kafka, shared, 0o755), runsAs(kafka)}, "kafka:shared"},
 		{"the named user owns nothing", "a", With{ofRoot, runsAs(kafka)}, "kafka:kafka"},
 		{"a group may write to the log dir", "a", With{ofRoot, chown(".", root, shared, 0o775), runsAs(kafka)}, "kafka:shared"},
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return names[d.Owner().UID] + ":" + names[d.Owner().GID] })
 }
 
-// A denial is only an error if neither the user nor its groups are a guess.
+// A denial is only an error if neither the user nor its groups are a guess. Otherwise it is a warning.
 func TestAccessOfAnInferredUser(t *testing.T) {
 	const denied, mayBeDenied = "error owner-mismatch", "warning owner-mismatch"
 	ofKafka := ownedBy(kafka, kafka)
 	logOfGroup := func(gid int) Change { return chown("0.log", root, gid, 0o664) }
 	rows{
-		{"it owns the log", "a", With{ofKafka}, ""},
+		// The user kafka owns the checkpoints, so only its groups are a guess.
+		{"the user owns the log", "a", With{ofKafka}, ""},
 		{"root has restored the log", "a", With{ofKafka, restoredByRoot("0.log")}, denied},
-		{"the log has the group of its checkpoints", "a", With{ofKafka, logOfGroup(kafka)}, ""},
-		{"that group is root's, which chown leaves in place", "a", With{ownedBy(kafka, root), logOfGroup(root)}, mayBeDenied},
-		{"it needs the log's group to use the log dir", "a", With{ofKafka, logOfGroup(shared), chown(".", root, shared, 0o775)}, ""},
-		{"it owns the log dir, and needs no group", "a", With{ofKafka, logOfGroup(shared), chown(".", kafka, shared, 0o775)}, mayBeDenied},
-		{"it can't read a log of a read-only copy", "a", With{ofKafka, chown("0.log", root, root, 0o600), chmod(".", 0o555)}, mayBeDenied},
-		{"it owns no checkpoint, and can't write a log", "a", With{ofKafka, checkpointsOfRoot, restoredByRoot("0.log")}, ""},
-		{"it owns no checkpoint, and can't write the partition", "a", With{ofKafka, checkpointsOfRoot, restoredByRoot("t-0")}, mayBeDenied},
+		{"the log has the group of the user's checkpoints", "a", With{ofKafka, logOfGroup(kafka)}, ""},
+		{"root's group on the checkpoints proves nothing, because chown leaves it in place", "a", With{ownedBy(kafka, root), logOfGroup(root)}, mayBeDenied},
+		{"the user must be in the log's group, or it couldn't have used the log dir", "a", With{ofKafka, logOfGroup(shared), chown(".", root, shared, 0o775)}, ""},
+		{"the user owns the log dir, so nothing shows that it is in the log's group", "a", With{ofKafka, logOfGroup(shared), chown(".", kafka, shared, 0o775)}, mayBeDenied},
+
+		// The user is a guess too. Missing write access to a single file isn't reported then.
+		{"the user can't read a log of a read-only copy", "a", With{ofKafka, chown("0.log", root, root, 0o600), chmod(".", 0o555)}, mayBeDenied},
+		{"the user owns no checkpoint, and can't write a log", "a", With{ofKafka, checkpointsOfRoot, restoredByRoot("0.log")}, ""},
+		{"the user owns no checkpoint, and can't write the partition's directory", "a", With{ofKafka, checkpointsOfRoot, restoredByRoot("t-0")}, mayBeDenied},
+
+		// --user overrides the guess.
 		{"the operator says that the broker runs as root", "a", With{ofKafka, runsAs(root, root)}, ""},
 	}.check(t, findings)
 }
@@ -185,6 +201,8 @@ func TestANamedAccountHasItsGroups(t *testing.T) {
 	}
 }
 
+// --user is a name or an id, optionally with a colon and group ids. The result is the user id and its groups, or <nil> if it is
+// invalid.
 func TestParseUser(t *testing.T) {
 	for spec, want := range map[string]string{
 		"54321":     "&{54321 []}",
