@@ -92,13 +92,14 @@ func TestTheIndexCacheMayBeOnAnotherDisk(t *testing.T) {
 	}
 }
 
-// No file has the topic's settings. Only tiering leaves a log start offset before the first local segment.
+// No file has the topic's settings. A partition then counts as tiered ("true") if its broker has a cache of remote indexes, and its log
+// start offset is before the first local segment, which only tiering causes.
 func TestWhenTheFilesSuggestTiering(t *testing.T) {
 	indexCache := Mkdir(logdir.RemoteIndexCacheDir)
 	rows{
 		{"the log starts before its first segment", "~~cd", With{indexCache, LogStart(1)}, "true"},
-		{"it starts with that segment", "~~cd", With{indexCache, LogStart(2)}, "false"},
-		{"the checkpoint has no line for it", "~~cd", With{indexCache}, "false"},
+		{"the log starts with its first segment", "~~cd", With{indexCache, LogStart(2)}, "false"},
+		{"the checkpoint has no log start for the partition", "~~cd", With{indexCache}, "false"},
 		{"the broker has no cache of remote indexes", "~~cd", With{LogStart(1)}, "false"},
 	}.check(t, func(s *store.Store, p *logdir.Partition) string { return strconv.FormatBool(s.Bounds(p).Tiered()) })
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// leftOut lets a run open the files of t-0 with some extensions, and describes its coverage.
+// leftOut lets a run open the files of t-0 with some extensions, and describes its coverage. "2 log-absent" is a count of files and the
+// Reading for which they were left out. "fails" follows if that fails the run, and "" means that nothing was left out.
 func leftOut(c *Cluster, s *store.Store, extensions ...string) string {
 	for _, ext := range extensions {
 		for _, path := range glob(c, "t-0/*"+ext) {
@@ -28,6 +29,8 @@ func leftOut(c *Cluster, s *store.Store, extensions ...string) string {
 	all := counts(s.Coverage().LeftOut())
 	return Those(If(all != "", all), If(s.Coverage().Outcome() != outcome.Fine, "fails"))
 }
+
+func leftOutAfterOpeningAll(c *Cluster) string { return leftOut(c, c.Open(), ".log", "index") }
 
 func counts(tallies []store.Tally) string {
 	var all []string
@@ -58,60 +61,94 @@ func writtenIn1970(pattern string) Change {
 	})
 }
 
+// A run that has opened every file still fails if a log is unreadable or missing, unless a broker may have deleted that log. The result
+// counts what was left out by its Reading: "2 log-absent" are the two indexes of a missing log, and "2 index-alone" are those of a log
+// that a broker may have deleted. "fails" means that the run fails, and "" that nothing was left out.
 func TestCoverageAfterEveryFileWasOpened(t *testing.T) {
 	Rows{
 		{"an intact log dir", "ab|cd|e", With{checksAll}, ""},
-		{"an unreadable log", "ab|cd|e", With{checksAll, Unreadable("2.log")}, "2 log-unreadable, fails"},
+		{"the two indexes of an unreadable log are unchecked", "ab|cd|e", With{checksAll, Unreadable("2.log")}, "2 log-unreadable, fails"},
 		{"a path that doesn't exist", "a", With{checksAll, Given(".", "../absent")}, "fails"},
-		{"indexes without their log", "ab|cd|e", With{checksAll, Remove("2.log")}, "2 log-absent, fails"},
+
+		// A segment has indexes, but no .log.
+		{"a log in the middle is missing", "ab|cd|e", With{checksAll, Remove("2.log")}, "2 log-absent, fails"},
 		{"retention may have deleted the first log", "ab|cd|e", With{checksAll, Remove("0.log")}, "2 index-alone"},
-		{"the user names its index", "ab|cd|e", With{checksAll, Remove("0.log"), Given("0.index")}, "1 log-absent, fails"},
+		{"the user names an index of the missing first log",
+			"ab|cd|e", With{checksAll, Remove("0.log"), Given("0.index")}, "1 log-absent, fails"},
+		{"retention never deletes the only log, so its absence fails", "ab", With{checksAll, Remove("0.log")}, "2 log-absent, fails"},
 		{"a running broker may be deleting any log", "ab|cd|e", With{checksAll, Remove("2.log"), Running}, "2 index-alone"},
 		{"the broker is deleting the segment", "ab|cd|e", With{checksAll, Suffix(".deleted", "2.log")}, ""},
-		{"a partition without any segment", "a", With{checksAll, Remove("0.*")}, "1 no-log, fails"},
-		{"a running broker may be creating it", "a", With{checksAll, Remove("0.*"), Running}, ""},
-		{"nothing shows that it ever had one", "a", With{checksAll, Remove("t-0/*")}, ""},
-		{"a named log", "ab", With{checksAll, Given("0.log")}, "1 not-named"},
-		{"named with its indexes", "ab", With{checksAll, Given("0.log", "0.index", "0.timeindex")}, ""},
-		{"named for a command about logs", "ab", With{readsLogs, Given("0.log")}, ""},
-		{"a named index", "ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index")}, "1 headers-only"},
-		{"a named index whose log is verified too", "ab", With{checksAll, Given("0.index")}, ""},
-		{"a partition that isn't chosen", "a", With{checksAll, Has("u-0", "a"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
-		{"a named partition that isn't chosen", "a", With{checksAll, Has("u-0", "a"), Given("t-0", "u-0"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
-		{"a segment that is too old", "ab|c", With{checksAll, writtenIn1970("0.*"), filter(logdir.Filter{ModifiedSince: time.Unix(2, 0)})}, "3 not-chosen"},
-		{"a segment that isn't chosen", "ab|c", With{checksAll, filter(logdir.Filter{Newest: 1})}, "3 not-chosen"},
-		{"a named log that isn't chosen", "a", With{readsLogs, Has("u-0", "a"), Given("0.log", "u-0/0.log"), filter(logdir.Filter{Topic: "t"})}, "1 not-chosen"},
-		{"a named checkpoint", "a", With{checksAll, Given(HighWatermarks)}, ""},
-		{"an index named with its log", "ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index", "0.log", "0.timeindex")}, ""},
-		{"a named log, for a command that selects", "ab", With{scope(store.Scope{Logs: true, Indexes: store.IndexesChecked, Selects: true}), Given("0.log")}, ""},
-		{"indexes are all that is left", "ab", With{checksAll, Remove("0.log")}, "2 log-absent, fails"},
-		{"the missing log has the offsets that matter", "ab|cd|e", With{onlyOffset(3), Remove("2.log")}, "2 log-absent, fails"},
-		{"it has others", "ab|cd|e", With{onlyOffset(4), Remove("2.log")}, ""},
-	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open(), ".log", "index") })
+		{"the command needs an offset of the missing log", "ab|cd|e", With{onlyOffset(3), Remove("2.log")}, "2 log-absent, fails"},
+		{"the command needs no offset of the missing log", "ab|cd|e", With{onlyOffset(4), Remove("2.log")}, ""},
+
+		// "1 no-log" counts partitions without any segment.
+		{"a partition has lost all its segments", "a", With{checksAll, Remove("0.*")}, "1 no-log, fails"},
+		{"a running broker may be creating the partition", "a", With{checksAll, Remove("0.*"), Running}, ""},
+		{"nothing shows that an empty directory ever had a segment", "a", With{checksAll, Remove("t-0/*")}, ""},
+	}.Check(t, leftOutAfterOpeningAll)
 }
 
+// If the user names only some files of a segment, the run counts the log as checked in part, but doesn't fail. "1 not-named" is one log
+// that was checked without its indexes, "1 headers-only" is one whose checksums weren't verified, and "" means that nothing was left
+// out.
+func TestCoverageOfNamedFiles(t *testing.T) {
+	Rows{
+		{"a log without its indexes", "ab", With{checksAll, Given("0.log")}, "1 not-named"},
+		{"a log with its indexes", "ab", With{checksAll, Given("0.log", "0.index", "0.timeindex")}, ""},
+		{"a command that only reads logs needs no indexes", "ab", With{readsLogs, Given("0.log")}, ""},
+		{"an index that is only compared with the headers of its log",
+			"ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index")}, "1 headers-only"},
+		{"an index whose log is verified too", "ab", With{checksAll, Given("0.index")}, ""},
+		{"an index together with its log",
+			"ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index", "0.log", "0.timeindex")}, ""},
+		{"a command that selects its segments needs no indexes",
+			"ab", With{scope(store.Scope{Logs: true, Indexes: store.IndexesChecked, Selects: true}), Given("0.log")}, ""},
+		{"a checkpoint belongs to no segment", "a", With{checksAll, Given(HighWatermarks)}, ""},
+	}.Check(t, leftOutAfterOpeningAll)
+}
+
+// What the user's filter excludes is counted, but doesn't fail the run. The result counts partitions as "partition-not-chosen", and
+// files as "not-chosen". A segment has three files.
+func TestCoverageOfAFilteredRun(t *testing.T) {
+	Rows{
+		{"a partition of another topic", "a", With{checksAll, Has("u-0", "a"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
+		{"a named partition of another topic",
+			"a", With{checksAll, Has("u-0", "a"), Given("t-0", "u-0"), filter(logdir.Filter{Topic: "t"})}, "1 partition-not-chosen"},
+		{"a segment that is too old",
+			"ab|c", With{checksAll, writtenIn1970("0.*"), filter(logdir.Filter{ModifiedSince: time.Unix(2, 0)})}, "3 not-chosen"},
+		{"a segment that isn't the newest", "ab|c", With{checksAll, filter(logdir.Filter{Newest: 1})}, "3 not-chosen"},
+		{"a named log of another topic",
+			"a", With{readsLogs, Has("u-0", "a"), Given("0.log", "u-0/0.log"), filter(logdir.Filter{Topic: "t"})}, "1 not-chosen"},
+	}.Check(t, leftOutAfterOpeningAll)
+}
+
+// A run fails if it hasn't opened the files that its command intends to read, unless a broker may have deleted them. "2 not-read" counts
+// those files, of which a segment has three, and "" means that nothing was left out.
 func TestCoverageIfNoFileWasOpened(t *testing.T) {
 	Rows{
 		{"a command that reads logs", "ab|c", With{readsLogs}, "2 not-read, fails"},
-		{"one that also checks indexes", "ab|c", With{checksAll}, "6 not-read, fails"},
-		{"one that reads no segments", "ab|c", nil, ""},
-		{"a running broker may have deleted them", "ab|c", With{checksAll, Running}, ""},
+		{"a command that also checks indexes", "ab|c", With{checksAll}, "6 not-read, fails"},
+		{"a command that reads no segments", "ab|c", nil, ""},
+		{"a running broker may have deleted the files", "ab|c", With{checksAll, Running}, ""},
 		{"the partition is being deleted", "ab|c", With{checksAll, Suffix(Deleting, "t-0")}, ""},
-		{"so are its indexes without a log", "ab|c", With{checksAll, Remove("2.log"), Suffix(Deleting, "t-0")}, ""},
+		{"a partition that is being deleted has indexes without a log", "ab|c", With{checksAll, Remove("2.log"), Suffix(Deleting, "t-0")}, ""},
 	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open()) })
 }
 
+// A log with batches needs a .index. It needs a .timeindex once the segment is closed, if its broker is new enough to write those. "1
+// index-absent" counts the logs that lack an index, and "" means that none does.
 func TestWhichLogsLackAnIndex(t *testing.T) {
 	Rows{
 		{"no .index", "ab|c", With{checksIndexes, Remove("2.index")}, "1 index-absent"},
-		{"an empty log needs none", "ab|", With{checksIndexes, Remove("2.index")}, ""},
-		{"nor does a swap file", "ab|c", With{checksIndexes, Remove("0.*index"), Suffix(".swap", "0.log")}, ""},
+		{"an empty log needs no index", "ab|", With{checksIndexes, Remove("2.index")}, ""},
+		{"a swap file needs no index", "ab|c", With{checksIndexes, Remove("0.*index"), Suffix(".swap", "0.log")}, ""},
 		{"a rolled segment without a .timeindex", "ab|c", With{checksIndexes, Remove("0.timeindex")}, "1 index-absent"},
-		{"the active one after a crash", "ab|c", With{checksIndexes, Remove("2.timeindex")}, ""},
-		{"the active one after a clean shutdown", "ab|c", With{checksIndexes, Remove("2.timeindex"), Stopped}, "1 index-absent"},
-		{"leader epochs are newer than time indexes", "ab|c", With{checksIndexes, Remove("t-0/*.timeindex")}, "1 index-absent"},
-		{"another time index shows that too", "ab|c", With{checksIndexes, Remove("0.timeindex", "t-0/leader-epoch-checkpoint")}, "1 index-absent"},
-		{"a broker from before time indexes", "ab|c", With{checksIndexes, Remove("t-0/*.timeindex", "t-0/leader-epoch-checkpoint")}, ""},
+		{"a crash hasn't closed the active segment", "ab|c", With{checksIndexes, Remove("2.timeindex")}, ""},
+		{"a clean shutdown has closed the active segment", "ab|c", With{checksIndexes, Remove("2.timeindex"), Stopped}, "1 index-absent"},
+		{"a broker that writes leader epochs also writes time indexes", "ab|c", With{checksIndexes, Remove("t-0/*.timeindex")}, "1 index-absent"},
+		{"another segment shows that the broker writes time indexes",
+			"ab|c", With{checksIndexes, Remove("0.timeindex", "t-0/leader-epoch-checkpoint")}, "1 index-absent"},
+		{"the broker may be older than time indexes", "ab|c", With{checksIndexes, Remove("t-0/*.timeindex", "t-0/leader-epoch-checkpoint")}, ""},
 	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open(), "index") })
 }
 
@@ -133,7 +170,7 @@ func TestAcceptingAFileExcusesNoOther(t *testing.T) {
 	}
 }
 
-// The exit code already reports the interrupt.
+// The exit code already reports the interrupt, so the two unopened logs don't count. The two indexes of the missing log still do.
 func TestAnInterruptExcusesOnlyTheUnopenedFiles(t *testing.T) {
 	c := Changed(t, "a|b|c", readsLogs, Remove("1.log"))
 	ctx, interrupt := context.WithCancel(t.Context())
@@ -145,7 +182,7 @@ func TestAnInterruptExcusesOnlyTheUnopenedFiles(t *testing.T) {
 	}
 }
 
-// Its reader reports the error, unless a running broker has deleted the file.
+// The reader of such a file reports the error, unless a running broker has deleted the file.
 func TestAFileThatHasVanishedDoesntCountAsUnreadable(t *testing.T) {
 	c := Changed(t, "a", readsLogs)
 	s := c.Open()
@@ -158,7 +195,8 @@ func TestAFileThatHasVanishedDoesntCountAsUnreadable(t *testing.T) {
 	}
 }
 
-// The run has opened all files, and has found a fault in the log while it compared both indexes with it.
+// The run has opened all files, and has found a fault in the log while it compared both indexes with it. Damage leaves those two indexes
+// checked in part, and a read error also fails the run. A gap leaves nothing out, so the result is "".
 func TestWhichFaultsOfALogLeaveItsIndexesUnconfirmed(t *testing.T) {
 	for _, row := range []struct {
 		code     finding.Code
@@ -178,7 +216,8 @@ func TestWhichFaultsOfALogLeaveItsIndexesUnconfirmed(t *testing.T) {
 	}
 }
 
-// The partition has two indexes whose log retention may have deleted, and two whose log is missing.
+// A tally is dropped only if findings have reported all its files. The partition has two indexes whose log retention may have deleted
+// (index-alone), and two whose log is missing (log-absent). The output for people merges these two tallies.
 func TestTalliesThatFindingsHaveReported(t *testing.T) {
 	c := Changed(t, "ab|cd|ef|g", scope(store.Scope{Logs: true, Selects: true}), Remove("0.log", "4.log"))
 	all := c.Open().Coverage()
@@ -186,12 +225,12 @@ func TestTalliesThatFindingsHaveReported(t *testing.T) {
 		tallies []store.Tally
 		want    string
 	}{
-		"all":                      {all.LeftOut(), "2 log-absent, 2 index-alone"},
-		"merged for people":        {all.ForPeople(), "4 log-absent"},
-		"one index is reported":    {all.WithoutReported(store.LogAbsent, 1).LeftOut(), "2 log-absent, 2 index-alone"},
-		"both are":                 {all.WithoutReported(store.LogAbsent, 2).ForPeople(), "2 index-alone"},
-		"three of either kind are": {all.WithoutReportedOrphans(3).ForPeople(), "4 log-absent"},
-		"all four are":             {all.WithoutReportedOrphans(4).LeftOut(), ""},
+		"nothing is reported":          {all.LeftOut(), "2 log-absent, 2 index-alone"},
+		"merged for people":            {all.ForPeople(), "4 log-absent"},
+		"one log-absent is reported":   {all.WithoutReported(store.LogAbsent, 1).LeftOut(), "2 log-absent, 2 index-alone"},
+		"both log-absent are reported": {all.WithoutReported(store.LogAbsent, 2).ForPeople(), "2 index-alone"},
+		"three of four are reported":   {all.WithoutReportedOrphans(3).ForPeople(), "4 log-absent"},
+		"all four are reported":        {all.WithoutReportedOrphans(4).LeftOut(), ""},
 	} {
 		if got := counts(row.tallies); got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
@@ -199,6 +238,7 @@ func TestTalliesThatFindingsHaveReported(t *testing.T) {
 	}
 }
 
+// A tally names the smallest of its paths, whatever their order. The test compares only the beginning of the text, without the advice.
 func TestATallyNamesItsFirstFile(t *testing.T) {
 	c := Changed(t, "a|b", checksAll, Given("1.log", "0.log"))
 	var sum store.Coverage
@@ -214,31 +254,41 @@ func TestATallyNamesItsFirstFile(t *testing.T) {
 	}
 }
 
-// The run reads all logs, and its targets and coverage show what has become of each further file.
+// A stray is a segment file or an archive that belongs to no target. A run that reads logs adopts it as a further target, unless it
+// reads that file anyway, or the command must leave it alone. The result lists the adopted paths in the log dir "0", and after "unread"
+// those that are reported as skipped. "" means that there are neither.
 func TestWhichStraysARunAdopts(t *testing.T) {
 	inPlace := scope(store.Scope{Logs: true, InPlace: true})
 	asBroker := scope(store.Scope{Logs: true, AsBroker: true})
-	fixture := With{readsLogs, readsArchives, Copied}
+	fixture := With{readsLogs, readsArchives, Copied} // "0" is then a folder that no broker uses
 	Rows{
 		{"a renamed log", "a", With{fixture, Copy("0.log", "a.bin")}, "0/a.bin"},
-		{"one that the user has named too", "a", With{fixture, Copy("0.log", "a.bin"), Given(".", "a.bin"), repeats}, ""},
-		{"one that the user has named through a link", "a", With{fixture, Copy("0.log", "a.bin"), link("../b.bin", "a.bin"), Given(".", "../b.bin"), repeats}, ""},
-		{"one in a log dir from --config", "a", With{readsLogs, Copy("0.log", "a.bin"), Config("", "0"), Given()}, "0/a.bin"},
+		{"a renamed log that is already a target", "a", With{fixture, Copy("0.log", "a.bin"), Given(".", "a.bin"), repeats}, ""},
+		{"a renamed log that is a target through a link",
+			"a", With{fixture, Copy("0.log", "a.bin"), link("../b.bin", "a.bin"), Given(".", "../b.bin"), repeats}, ""},
+		{"a renamed log in a log dir from --config", "a", With{readsLogs, Copy("0.log", "a.bin"), Config("", "0"), Given()}, "0/a.bin"},
 		{"a temporary file of rsync", "a", With{fixture, Copy("0.log", ".a.log.Xy12Zq")}, ""},
-		{"an empty index beside a renamed log", "a", With{fixture, Copy("0.log", "x/a.log"), Write("x/a.timeindex", "")}, "0/x/a.log, 0/x/a.timeindex"},
-		{"an archive", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".")}, "0/a.tar/0"},
-		{"an archive that the user has named too", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".", "a.tar"), repeats}, ""},
+		{"an empty index beside a renamed log",
+			"a", With{fixture, Copy("0.log", "x/a.log"), Write("x/a.timeindex", "")}, "0/x/a.log, 0/x/a.timeindex"},
+		{"the log dir in an archive", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".")}, "0/a.tar/0"},
+		{"an archive that is already a target", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".", "a.tar"), repeats}, ""},
 		{"another program's snapshot", "a", With{fixture, Write("a.snapshot", "\x00\x01\x02")}, ""},
 		{"another program's checkpoint", "a", With{fixture, Write("a.checkpoint", "\x00\x01\x02")}, ""},
 		{"a renamed snapshot of the metadata has batches", "a", With{fixture, Copy("0.log", "a.checkpoint")}, "0/a.checkpoint"},
-		{"an index stands for its log", "a", With{fixture, Copy("0.log", "a.log"), Write("a.index", ""), option(func(o *store.Options) { o.IndexMeansLog = true })}, "0/a.log"},
-		{"a compressed log takes its place", "a", With{fixture, compressed("0.log")}, ""},
-		{"also if the copy is named", "a", With{fixture, compressed("0.log"), Given("t-0")}, ""},
-		{"not in a broker's partition", "a", With{readsLogs, readsArchives, compressed("0.log"), Given("t-0")}, "0/t-0/0.log.gz"},
-		{"not for a command that writes beside it", "a", With{fixture, inPlace, compressed("0.log")}, "unread 0/t-0/0.log.gz"},
-		{"a backup of a broker's log", "a", With{readsLogs, Copy("0.log", "0.log.orig")}, "unread 0/t-0/0.log.orig"},
-		{"a broker has that segment anyway", "a", With{asBroker, Copy("0.log", "t-0/old/0.log")}, ""},
-		{"it lacks that segment", "a", With{asBroker, Copy("0.log", "t-0/old/5.log")}, "unread 0/t-0/old/5.log"},
+		{"an index stands for its log, which is adopted once",
+			"a", With{fixture, Copy("0.log", "a.log"), Write("a.index", ""), option(func(o *store.Options) { o.IndexMeansLog = true })}, "0/a.log"},
+
+		// In a copy, 0.log.gz is read in the place of 0.log, so it is no stray.
+		{"a compressed log in a copy", "a", With{fixture, compressed("0.log")}, ""},
+		{"a compressed log in a named copy", "a", With{fixture, compressed("0.log"), Given("t-0")}, ""},
+		{"a compressed log in a broker's partition is a stray",
+			"a", With{readsLogs, readsArchives, compressed("0.log"), Given("t-0")}, "0/t-0/0.log.gz"},
+		{"a command that writes in place can't use a compressed log", "a", With{fixture, inPlace, compressed("0.log")}, "unread 0/t-0/0.log.gz"},
+
+		// These files are in a broker's log dir. A command that answers as a broker would (asBroker) opens no stray.
+		{"a backup beside its log is skipped", "a", With{readsLogs, Copy("0.log", "0.log.orig")}, "unread 0/t-0/0.log.orig"},
+		{"the partition has the stray's segment anyway", "a", With{asBroker, Copy("0.log", "t-0/old/0.log")}, ""},
+		{"the partition lacks the stray's segment", "a", With{asBroker, Copy("0.log", "t-0/old/5.log")}, "unread 0/t-0/old/5.log"},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		var all []string

@@ -21,24 +21,26 @@ func deletedLogs(s *store.Store, p *logdir.Partition) string {
 // deleted removes a log that a running broker has open.
 func deleted(log string) Change { return With{RunningWith("t-0/*.log"), Remove(log)} }
 
+// A log that was deleted while the broker has it open only counts if the run would have read it. The result lists the base offsets of
+// the deleted logs that count.
 func TestWhichDeletedLogsARunWouldHaveRead(t *testing.T) {
 	newest := func(segments int) Change { return filter(logdir.Filter{Newest: segments}) }
 	rows{
-		{"it reads all logs", "ab|cd|ef|g", With{deleted("2.log")}, "[2]"},
-		{"it reads only the newest segment", "ab|cd|ef|g", With{deleted("2.log"), newest(1)}, "[]"},
-		{"it reads the newest three", "ab|cd|ef|g", With{deleted("2.log"), newest(3)}, "[2]"},
-		{"the newest four are all", "ab|cd|ef|g", With{deleted("0.log"), newest(4)}, "[0]"},
-		{"it needs the last offset of the log", "ab|cd|ef|g", With{deleted("2.log"), onlyOffset(3)}, "[2]"},
-		{"it needs the offset after the log", "ab|cd|ef|g", With{deleted("2.log"), onlyOffset(4)}, "[]"},
+		{"the run reads all logs", "ab|cd|ef|g", With{deleted("2.log")}, "[2]"},
+		{"the run reads only the newest segment", "ab|cd|ef|g", With{deleted("2.log"), newest(1)}, "[]"},
+		{"the newest three segments include the deleted log", "ab|cd|ef|g", With{deleted("2.log"), newest(3)}, "[2]"},
+		{"the newest four segments are the whole partition", "ab|cd|ef|g", With{deleted("0.log"), newest(4)}, "[0]"},
+		{"the run needs the last offset of the deleted log", "ab|cd|ef|g", With{deleted("2.log"), onlyOffset(3)}, "[2]"},
+		{"the run needs only the offset after the deleted log", "ab|cd|ef|g", With{deleted("2.log"), onlyOffset(4)}, "[]"},
 		{"the active log may have any later offset", "ab|cd|ef|g", With{deleted("6.log"), onlyOffset(100)}, "[6]"},
 	}.check(t, deletedLogs)
 }
 
-// The command has found out that its selection begins at offset 3.
+// The command has found out that its selection begins at offset 3. The result lists the base offsets of the deleted logs that count.
 func TestDeletedLogsBeforeASelectionDontCount(t *testing.T) {
 	rows{
-		{"the log ends with that offset", "ab|cd|e", With{deleted("2.log")}, "[2]"},
-		{"it ends just before that offset", "ab|c|de", With{deleted("2.log")}, "[]"},
+		{"the deleted log ends with offset 3", "ab|cd|e", With{deleted("2.log")}, "[2]"},
+		{"the deleted log ends with offset 2", "ab|c|de", With{deleted("2.log")}, "[]"},
 	}.check(t, func(s *store.Store, p *logdir.Partition) string {
 		s.NeedsOnlyFrom(p, 3)
 		return deletedLogs(s, p)

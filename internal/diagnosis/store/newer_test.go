@@ -11,23 +11,33 @@ import (
 	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 )
 
-var newerKafka = With{Formatted, MetadataVersion(999)}
+// futureLevel is a metadata.version that no known release has.
+const futureLevel = 999
 
+var newerKafka = With{Formatted, MetadataVersion(futureLevel)}
+
+// If any metadata log that the run can see shows a Kafka newer than kafsck, writes are "refused", and the cluster gets "one note". ""
+// means that writes are allowed, and that there is no note.
 func TestANewerKafkaForbidsWrites(t *testing.T) {
 	replays := option(func(o *store.Options) { o.Replays = true })
 	beginTransaction := message.Named(message.Metadata(), "BeginTransactionRecord").New(0)
 	Rows{
 		{"a known release", "a", With{KRaft(0)}, ""},
-		{"a newer one", "a", With{newerKafka}, "refused, one note"},
-		{"in a run that replays the metadata", "a", With{newerKafka, replays}, "refused, one note"},
-		{"the replay ends at damage", "a", With{KRaft(0), newerKafka, CorruptMetadata(1), replays}, "refused, one note"},
-		{"the upgrade is in an unfinished transaction", "a", With{KRaft(0), Metadata(beginTransaction), newerKafka, replays}, "refused, one note"},
-		{"the metadata log can't be read", "a", With{KRaft(0), Unreadable(MetadataLog), replays}, ""},
-		{"--allow-newer", "a", With{newerKafka, option(func(o *store.Options) { o.AllowNewer = true })}, "one note"},
-		{"on two nodes of a cluster", "a", With{newerKafka, Broker(1, "a", newerKafka)}, "refused, one note"},
-		{"on a disk that isn't given", "a", With{Formatted, Disk("m", newerKafka, Withheld)}, ""},
-		{"server.properties leads to that disk", "a", With{Formatted, Disk("m", newerKafka, Withheld), Config("metadata.log.dir=m", "0")}, "refused, one note"},
-		{"--metadata leads to it", "a", With{Formatted, Disk("m", newerKafka, Withheld, metadataFlag(MetadataDir))}, "refused, one note"},
+		{"a newer release", "a", With{newerKafka}, "refused, one note"},
+		{"a newer release, in a run that replays the metadata", "a", With{newerKafka, replays}, "refused, one note"},
+		{"the replay ends at damage before the upgrade", "a", With{KRaft(0), newerKafka, CorruptMetadata(1), replays}, "refused, one note"},
+		{"the upgrade is in an unfinished transaction",
+			"a", With{KRaft(0), Metadata(beginTransaction), newerKafka, replays}, "refused, one note"},
+		{"an unreadable metadata log shows no newer release", "a", With{KRaft(0), Unreadable(MetadataLog), replays}, ""},
+		{"--allow-newer allows writes, but keeps the note",
+			"a", With{newerKafka, option(func(o *store.Options) { o.AllowNewer = true })}, "one note"},
+		{"two newer nodes of one cluster share a note", "a", With{newerKafka, Broker(1, "a", newerKafka)}, "refused, one note"},
+
+		// The newer metadata log is on the disk "m", which the user doesn't give.
+		{"nothing leads to that disk", "a", With{Formatted, Disk("m", newerKafka, Withheld)}, ""},
+		{"server.properties leads to that disk",
+			"a", With{Formatted, Disk("m", newerKafka, Withheld), Config("metadata.log.dir=m", "0")}, "refused, one note"},
+		{"--metadata leads to that disk", "a", With{Formatted, Disk("m", newerKafka, Withheld, metadataFlag(MetadataDir))}, "refused, one note"},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		notes := strings.Count(strings.Join(s.Notes(), "\n"), "is newer than Kafka")
@@ -35,25 +45,31 @@ func TestANewerKafkaForbidsWrites(t *testing.T) {
 	})
 }
 
+// A fault may be a new format only in the cluster whose metadata shows a newer Kafka. The result says whether that holds for a fault in
+// a log of broker 0.
 func TestInWhichLogDirsAFaultMayBeANewFormat(t *testing.T) {
 	otherCluster := Meta("version=1 node.id=0 cluster.id=other")
 	newerNode := Broker(1, "a", newerKafka)
 	Rows{
 		{"a known release", "a", With{KRaft(0)}, "false"},
-		{"its own metadata is newer", "a", With{newerKafka}, "true"},
-		{"that of its cluster is", "a", With{Formatted, newerNode, Given("..")}, "true"},
-		{"that of another cluster is", "a", With{otherCluster, newerNode}, "false"},
-		{"the user has named it with --metadata", "a", With{otherCluster, newerNode, metadataFlag("../1")}, "true"},
-		{"no cluster id, and given together", "a", With{newerNode}, "true"},
-		{"the newer one has no cluster id", "a", With{Formatted, Broker(1, "a", MetadataVersion(999))}, "true"},
-		{"no cluster id, and found by a search", "a", With{newerNode, Given("..")}, "false"},
-		{"no cluster id, but its own metadata", "a", With{MetadataVersion(999), Given("..")}, "true"},
+		{"the log dir's own metadata is newer", "a", With{newerKafka}, "true"},
+		{"another node of the cluster is newer", "a", With{Formatted, newerNode, Given("..")}, "true"},
+		{"a node of another cluster is newer", "a", With{otherCluster, newerNode}, "false"},
+		{"--metadata applies to every cluster", "a", With{otherCluster, newerNode, metadataFlag("../1")}, "true"},
+
+		// Without a cluster id, log dirs count as one cluster if the user has named them, but not if a search has found them.
+		{"broker 0 has no cluster id, and both are named", "a", With{newerNode}, "true"},
+		{"the newer node has no cluster id, and both are named", "a", With{Formatted, Broker(1, "a", MetadataVersion(futureLevel))}, "true"},
+		{"broker 0 has no cluster id, and a search finds both", "a", With{newerNode, Given("..")}, "false"},
+		{"a search finds broker 0, whose own metadata is newer", "a", With{MetadataVersion(futureLevel), Given("..")}, "true"},
 	}.Check(t, func(c *Cluster) string {
 		f := finding.Finding{Code: finding.Unsupported, Severity: finding.Error, File: c.Path("0.log")}
 		return strconv.FormatBool(c.Open().MarkUnsupported(&f))
 	})
 }
 
+// With a newer Kafka, a fault that a new format could explain is reported as unsupported. A mere info, or a missing index, keeps its
+// code.
 func TestWhichFaultsBecomeUnsupported(t *testing.T) {
 	c := Changed(t, "a", newerKafka)
 	for _, row := range []struct {
@@ -72,6 +88,7 @@ func TestWhichFaultsBecomeUnsupported(t *testing.T) {
 	}
 }
 
+// A new format may be in a partition, in the log dir itself, or in its cache of remote indexes.
 func TestWhereANewFormatMayBe(t *testing.T) {
 	c := Changed(t, "a", newerKafka, Mkdir("remote-log-index-cache"), Given(".."))
 	for _, file := range []string{"0.log", "meta.properties", "remote-log-index-cache/a.index"} {
@@ -81,11 +98,12 @@ func TestWhereANewFormatMayBe(t *testing.T) {
 	}
 }
 
-// kafsck has found the log dir by a search, so only a file that it places in that log dir may have a new format.
+// kafsck has found the log dir by a search, so only a file that it places in that log dir may have a new format. "true" means that it
+// places the checkpoint there, and doesn't mistake the log dir for a partition.
 func TestWhichLogDirACheckpointBelongsTo(t *testing.T) {
 	Rows{
 		{"the log dir is named like a partition", "a", With{newerKafka, Rename(".", "../kafka-1")}, "true"},
-		{"it has no meta.properties", "a", With{newerKafka, Remove("meta.properties")}, "true"},
+		{"the log dir has no meta.properties", "a", With{newerKafka, Remove("meta.properties")}, "true"},
 	}.Check(t, func(c *Cluster) string {
 		c.Apply(Given(".."))
 		f := finding.Finding{Code: finding.Unsupported, Severity: finding.Error, File: glob(c, "../*/"+HighWatermarks)[0]}

@@ -17,13 +17,15 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// A walk yields one selection for each chosen partition or named file. The result has the logs of each selection in brackets, and "0" is
+// the log dir.
 func TestWhichLogsAWalkSelects(t *testing.T) {
 	Rows{
 		{"a log dir", "ab|c", With{Has("u-0", "a")}, "[0/t-0/0.log 0/t-0/2.log] [0/u-0/0.log]"},
 		{"one topic", "ab|c", With{Has("u-0", "a"), filter(logdir.Filter{Topic: "u"})}, "[0/u-0/0.log]"},
 		{"the newest segment", "ab|c", With{Given("t-0"), filter(logdir.Filter{Newest: 1})}, "[0/t-0/2.log]"},
 		{"an index stands for its segment", "ab|c", With{Given("0.index")}, "[0/t-0/0.log]"},
-		{"two files", "ab|c", With{Given("2.log", "0.log")}, "[0/t-0/2.log] [0/t-0/0.log]"},
+		{"two named logs stay apart, in the given order", "ab|c", With{Given("2.log", "0.log")}, "[0/t-0/2.log] [0/t-0/0.log]"},
 	}.Check(t, func(c *Cluster) string {
 		var all []string
 		for selection, err := range c.Open().Walk(c.Context(), logdir.WholePartition) {
@@ -38,15 +40,17 @@ func TestWhichLogsAWalkSelects(t *testing.T) {
 	})
 }
 
-// Each command has its own rule for a directory with a suffix, but reads it if the user has named it.
+// Each command has its own rule for a directory with a suffix such as -delete, but reads it if the user has named it. "true" means that
+// the input has a marker, so that the command's rule applies.
 func TestWhichInputsAreMarked(t *testing.T) {
 	Rows{
 		{"a partition of a log dir", "a", nil, "false"},
-		{"one that is being deleted", "a", With{Suffix(Deleting, "t-0")}, "true"},
-		{"the user names it", "a", With{Suffix(Deleting, "t-0"), Given("t-0" + Deleting)}, "false"},
+		{"a partition that is being deleted", "a", With{Suffix(Deleting, "t-0")}, "true"},
+		{"the user names a partition that is being deleted", "a", With{Suffix(Deleting, "t-0"), Given("t-0" + Deleting)}, "false"},
 	}.Check(t, func(c *Cluster) string { return fmt.Sprint(c.Open().Inputs()[0].Marker() != logdir.NoMarker) })
 }
 
+// Of reuses the FS that has listed the targets, unless an option changes how files are read.
 func TestAStoreOfListedTargetsReadsAsItsOptionsSay(t *testing.T) {
 	listed := Changed(t, "a").Open()
 	for name, row := range map[string]struct {
@@ -76,13 +80,16 @@ func TestTheCallerCanEndAWalk(t *testing.T) {
 	}
 }
 
+// The result says whether "the log dir" itself is a target, whether "all of it" is chosen, and whether it was found "by a search" below
+// a given path. "" means that none of these holds.
 func TestWhatARunCovers(t *testing.T) {
 	Rows{
-		{"a log dir", "a", nil, "the log dir, all of it"},
-		{"one of its topics", "a", With{filter(logdir.Filter{Topic: "t"})}, "the log dir"},
-		{"a partition", "a", With{Given("t-0")}, ""},
-		{"its parent", "a", With{Given("..")}, "the log dir, all of it, by a search"},
-		{"a parent, and then a log dir", "a", With{Copy(".", "../parent/copy"), Given("../parent", ".")}, "the log dir, all of it, by a search"},
+		{"the user names the log dir", "a", nil, "the log dir, all of it"},
+		{"a filter chooses one topic", "a", With{filter(logdir.Filter{Topic: "t"})}, "the log dir"},
+		{"the user names a partition", "a", With{Given("t-0")}, ""},
+		{"the user names the parent of the log dir", "a", With{Given("..")}, "the log dir, all of it, by a search"},
+		{"a search counts even if a named log dir follows it",
+			"a", With{Copy(".", "../parent/copy"), Given("../parent", ".")}, "the log dir, all of it, by a search"},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		d := s.Dirs()[0]
@@ -100,14 +107,16 @@ func TestReopenShowsChanges(t *testing.T) {
 	}
 }
 
+// If all targets are journals of Graylog and there is no server.properties, the run assumes "Kafka 0.9" and that the logs are "never
+// compacted". Each journal gets "a note" in any case. The result lists which of the three apply.
 func TestWhenTheDefaultsOfGraylogApply(t *testing.T) {
 	journal := With{Copied, Write(".lock", ""), RecoveryPoint(None), Rename("t-0", "messagejournal-0")}
 	Rows{
 		{"a broker's log dir", "a", nil, ""},
 		{"a journal", "a", With{journal}, "Kafka 0.9, never compacted, a note"},
-		{"the user names a release", "a", With{journal, Release(2, 8)}, "never compacted, a note"},
-		{"beside a broker's log dir", "a", With{journal, Broker(1, "a")}, "a note"},
-		{"with a server.properties", "a", With{journal, Config("", "0")}, "a note"},
+		{"the user's release overrides 0.9", "a", With{journal, Release(2, 8)}, "never compacted, a note"},
+		{"a journal beside a broker's log dir", "a", With{journal, Broker(1, "a")}, "a note"},
+		{"a journal with a server.properties", "a", With{journal, Config("", "0")}, "a note"},
 		{"no target at all", "a", With{Given("absent")}, ""},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
@@ -118,29 +127,39 @@ func TestWhenTheDefaultsOfGraylogApply(t *testing.T) {
 	})
 }
 
+// If index.interval.bytes is only a guess, intact indexes show the real interval. "suggested" means that SuggestedInterval finds another
+// one than the guess, perhaps in another partition of the topic. "likely" means that LikelyInterval does, which only looks at the
+// partition itself. "" means that the configured interval stays.
 func TestWhenAnIndexIntervalIsEstimated(t *testing.T) {
 	const everyBatch = "abcdefghijklmnop" // far more entries than the default gives
 	noIndex := Empty("t-0/*index")
 	rows{
-		{"from its own index", everyBatch, nil, "suggested, likely"},
+		{"the partition's own index contradicts the guess", everyBatch, nil, "suggested, likely"},
 		{"every setting is known", everyBatch, With{configured("")}, ""},
-		{"the topic sets it", everyBatch, With{KRaft(0), TopicConfig("index.interval.bytes", "4096")}, ""},
-		{"server.properties may set it", everyBatch, With{KRaft(0)}, "suggested, likely"},
-		{"a doubtful server.properties does", everyBatch, With{KRaft(0), Config("log.index.interval.bytes=4096", "other")}, ""},
-		{"the topic may override server.properties", everyBatch, With{Config(zooKeeper+"log.index.interval.bytes=4096", "0")}, "suggested, likely"},
-		{"from another partition", "a", With{noIndex, Has("t-1", everyBatch)}, "suggested"},
-		{"not for a copy outside any log dir", "a", With{noIndex, Copy("t-0", "../x/saved"), Given("../x/saved")}, ""},
-		{"on another disk", "a", With{noIndex, Disk("d", Meta("version=0 broker.id=0"), Has("t-1", everyBatch))}, "suggested"},
-		{"not from a deleted one", "a", With{noIndex, Has("t-1", everyBatch), Suffix(Deleting, "t-1")}, ""},
-		{"not from one with another topic id", "a", With{noIndex, Has("u-1", everyBatch), Rename("u-1", "t-1")}, ""},
-		{"from one without a topic id", "a", With{noIndex, Has("t-1", everyBatch), Remove("t-1/partition.metadata")}, "suggested"},
-		{"for one without a topic id", "a", With{noIndex, Has("t-1", everyBatch), Remove("t-0/partition.metadata")}, "suggested"},
+		{"the topic sets the interval", everyBatch, With{KRaft(0), TopicConfig("index.interval.bytes", "4096")}, ""},
+		{"an unseen server.properties may set the interval", everyBatch, With{KRaft(0)}, "suggested, likely"},
+		{"an unconfirmed server.properties sets it, and the topic doesn't",
+			everyBatch, With{KRaft(0), Config("log.index.interval.bytes=4096", "other")}, ""},
+		{"the topic may override server.properties",
+			everyBatch, With{Config(zooKeeper+"log.index.interval.bytes=4096", "0")}, "suggested, likely"},
+
+		// The indexes of t-0 are empty, so only another partition of the same topic can show the interval.
+		{"another partition shows the interval", "a", With{noIndex, Has("t-1", everyBatch)}, "suggested"},
+		{"a copy outside any log dir has no other partitions", "a", With{noIndex, Copy("t-0", "../x/saved"), Given("../x/saved")}, ""},
+		{"the other partition is on another disk",
+			"a", With{noIndex, Disk("d", Meta("version=0 broker.id=0"), Has("t-1", everyBatch))}, "suggested"},
+		{"the other partition is being deleted", "a", With{noIndex, Has("t-1", everyBatch), Suffix(Deleting, "t-1")}, ""},
+		{"the other partition has another topic id", "a", With{noIndex, Has("u-1", everyBatch), Rename("u-1", "t-1")}, ""},
+		{"the other partition has no topic id", "a", With{noIndex, Has("t-1", everyBatch), Remove("t-1/partition.metadata")}, "suggested"},
+		{"t-0 has no topic id", "a", With{noIndex, Has("t-1", everyBatch), Remove("t-0/partition.metadata")}, "suggested"},
 	}.check(t, func(s *store.Store, p *logdir.Partition) string {
 		_, suggested := s.SuggestedInterval(p)
 		return Those(If(suggested, "suggested"), If(s.LikelyInterval(p) != store.DefaultIndexInterval, "likely"))
 	})
 }
 
+// IndexesOfMissingLogs counts the indexes that are left of a log which a finding reports as missing. Only 2.log is missing and has
+// indexes: 0.log is there, 1.log never existed, and IndexMissing isn't about a missing log.
 func TestIndexesOfMissingLogs(t *testing.T) {
 	c := Changed(t, "ab|cd|e", Remove("2.log"))
 	s := c.Open()
@@ -171,8 +190,10 @@ func TestSizeCountsTheChosenFiles(t *testing.T) {
 	}
 }
 
+// Work that mostly waits gets a fixed number of goroutines, unless the run is limited to one worker.
 func TestOneWorkerMeansOneWaiter(t *testing.T) {
-	for workers, want := range map[int]int{1: 1, 2: 16} {
+	const usualWaiters = 16
+	for workers, want := range map[int]int{1: 1, 2: usualWaiters} {
 		if got := store.Of(t.Context(), nil, store.Options{Workers: workers}).Waiters(); got != want {
 			t.Errorf("%d workers: got %d, want %d", workers, got, want)
 		}
@@ -197,12 +218,13 @@ func TestAStrayFileDoesntSeparateALogDirFromItsBroker(t *testing.T) {
 	}
 }
 
+// A directory is a broker's log dir ("true") if it has a broker's files, or if log.dirs names it.
 func TestWhichDirectoriesAreABrokersLogDirs(t *testing.T) {
 	rows{
-		{"a broker has used it", "a", nil, "true"},
+		{"the directory has a broker's files", "a", nil, "true"},
 		{"a folder of fixtures", "a", With{Copied}, "false"},
-		{"log.dirs names it", "a", With{Copied, Config("", "0")}, "true"},
-		{"log.dirs names another one", "a", With{Copied, Config("", "other")}, "false"},
+		{"log.dirs names the folder", "a", With{Copied, Config("", "0")}, "true"},
+		{"log.dirs names another folder", "a", With{Copied, Config("", "other")}, "false"},
 	}.check(t, func(s *store.Store, p *logdir.Partition) string { return fmt.Sprint(s.IsLogDirOfBroker(p.LogDir())) })
 }
 
@@ -214,11 +236,14 @@ func TestStandardInputIsAPathToo(t *testing.T) {
 	}
 }
 
+// The command finds out that its answer depends only on offset 3 of t-0. Narrow returns the unread files that may have that offset, and
+// only those fail the run. The result lists them, and names a missing log by its first index.
 func TestWhichFilesNarrowMakesMatter(t *testing.T) {
 	Rows{
 		{"the missing log had the offset", "ab|cd|e", With{Remove("2.log")}, "[0/t-0/2.index]"},
-		{"it is of another partition", "ab|cd|e", With{Has("u-0", "ab|cd|e"), Remove("u-0/2.log")}, "[] and no failure"},
-		{"an archive in a further folder may be of any partition", "ab|cd|e", With{Write("u-0/old/a.tgz", "damaged")}, "[0/u-0/old/a.tgz]"},
+		{"the missing log belongs to another partition", "ab|cd|e", With{Has("u-0", "ab|cd|e"), Remove("u-0/2.log")}, "[] and no failure"},
+		{"an unreadable archive in a subfolder may belong to any partition",
+			"ab|cd|e", With{Write("u-0/old/a.tgz", "damaged")}, "[0/u-0/old/a.tgz]"},
 	}.Check(t, func(c *Cluster) string {
 		c.Apply(scope(store.Scope{Logs: true, Selects: true}), expanded("?-0"))
 		s := c.Open()

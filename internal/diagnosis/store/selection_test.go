@@ -53,6 +53,8 @@ func openPatterns(t *testing.T, patterns string, filter logdir.Filter) (*Store, 
 	return s, err
 }
 
+// A filter also applies to the partitions and files that the user names, for example with a shell pattern. If it excludes all of them,
+// the run ends with an error.
 func TestASelectionAppliesToNamedTargets(t *testing.T) {
 	enterSelectionTree(t)
 	ofA, newest := logdir.Filter{Topic: "a"}, logdir.Filter{Newest: 1}
@@ -65,11 +67,17 @@ func TestASelectionAppliesToNamedTargets(t *testing.T) {
 		{"kafka-1/?-?", ofA, "kafka-1/a-0 kafka-1/a-1"},
 		{"kafka-1/?-?", logdir.Filter{Topic: "a-1"}, "kafka-1/a-1"},
 		{"kafka-1/?-?/*.log", logdir.Filter{Topic: "b", Newest: 1}, "kafka-1/b-0/1.log"},
+
+		// A folder without a partition's name is excluded inside a log dir. Elsewhere it stays, because its topic is unknown.
 		{"kafka-1/saved kafka-1/a-0", ofA, "kafka-1/a-0"},
-		{"copies", ofA, "copies/deep/a-0"},
 		{"download kafka-1/b-0", ofA, "download"},
+		{"copies", ofA, "copies/deep/a-0"},
+
+		// Compressed logs count as segments.
 		{"packed/*/*.gz", newest, "packed/a-0/1.log.gz"},
 		{"mixed/*/*", newest, "mixed/a-0/2.log"},
+
+		// Nothing matches, and these rows expect a part of the error.
 		{"kafka-1/?-? kafka-2/c-0", logdir.Filter{Topic: "typo"}, "kafka-1/a-0 and 3 other paths: no partition in them matches"},
 		{"kafka-1/meta.properties", logdir.Filter{Topic: "kafka"}, "no partition in it matches"},
 		{"kafka-1/a-0/*0.log", newest, "no segment in it matches --newest 1"},
@@ -113,6 +121,8 @@ func TestAnExcludedDiskStaysAmongTheLogDirs(t *testing.T) {
 	}
 }
 
+// The logs that the user names in one directory form one partition, even if they are compressed. If two of them have the same base
+// offset, each log stays by itself.
 func TestTheNamedLogsOfADirectoryFormOnePartition(t *testing.T) {
 	enterSelectionTree(t)
 	for patterns, want := range map[string][]int{ // the number of logs in the partition of each target

@@ -106,6 +106,9 @@ func describe(a Difference) string {
 	return strings.Join(words, " ")
 }
 
+// A replica has lost the records that another replica, the holder, still has, and that compaction can't have removed. The result has
+// "ok" or the fields of Difference with their offsets for each replica, and doesn't depend on the order of the replicas. For pace and
+// oneBatchTo, see draw.
 func TestLost(t *testing.T) {
 	for _, c := range []struct {
 		name             string
@@ -113,33 +116,40 @@ func TestLost(t *testing.T) {
 		pace, oneBatchTo int64
 		want             string
 	}{
-		{"compacted, and lagging", []string{"1231425", "..3142<|5", "1231"}, second, 0, "ok, ok, ok"},
-		{"the only value of a key", []string{"1231425", "12.142<|5"}, day, 0, "ok, lost 2-2"},
-		{"a segment", []string{"1231425", "12..|42<|5"}, day, 0, "ok, lost 2-3"},
-		{"a record inside a batch", []string{"1234", "1.3<|4"}, day, 3, "ok, lost 0-2"},
-		{"a loss that was accepted", []string{"12345", "1._4<|5"}, day, 0, "ok, ok"},
+		// Compaction never removes the latest value of a key, or a tombstone that no cleaner has passed.
+		{"neither compaction nor lag is a loss", []string{"1231425", "..3142<|5", "1231"}, second, 0, "ok, ok, ok"},
+		{"the only value of a key is missing", []string{"1231425", "12.142<|5"}, day, 0, "ok, lost 2-2"},
+		{"a segment is missing", []string{"1231425", "12..|42<|5"}, day, 0, "ok, lost 2-3"},
+		{"a record is missing inside a batch", []string{"1234", "1.3<|4"}, day, 3, "ok, lost 0-2"},
+		{"a placeholder marks a loss that was accepted", []string{"12345", "1._4<|5"}, day, 0, "ok, ok"},
 		{"an expired tombstone", []string{"12 1= 3", ".2.<|3"}, day, 0, "ok, ok"},
 		{"a tombstone that no cleaner has passed", []string{"1|2 1= 3|4", "1<|2.3|4"}, day, 0, "ok, lost 2-2"},
 		{"the holder lags behind the tombstone", []string{"12", ".2.3<|4"}, day, 0, "ok, ok"},
 		{"more keys than tombstones can explain", []string{"123.4<|5", "..3.4<|5"}, day, 0, "ok, lost 0-1"},
 
-		{"a replica was away", []string{"12.3<|4", ".2.3<|4"}, day, 0, "deleted 0-0, ok"},
-		{"but no tombstone expires that soon", []string{"12.3<|4", ".2.3<|4"}, second, 0, "ok, lost 0-0 unproved 0-0"},
-		{"unless two replicas agree", []string{"12.3<|4", ".2.3<|4", ".2.3<|4"}, second, 0, "deleted 0-0, ok, ok"},
-		{"or it has fetched a cleaned log", []string{"12<|.3.4|5", ".2.3.4<|5"}, second, 0, "deleted 0-0, ok"},
-		{"a segment may be gone", []string{"21.3<|4", "2..|3<|4"}, day, 0, "ok, lost 1-1 unproved 1-1"},
-		{"even in two", []string{"21.3<|4", "2..|3<|4", "2..|3<|4"}, day, 0, "ok, lost 1-1 unproved 1-1, lost 1-1 unproved 1-1"},
+		// A tombstone for the missing key would fit into a gap that all share. The holder has a "deleted" key if it has evidently missed
+		// that tombstone, and otherwise the loss is "unproved".
+		{"the log is old enough for a tombstone to expire", []string{"12.3<|4", ".2.3<|4"}, day, 0, "deleted 0-0, ok"},
+		{"the log is too young for a tombstone to expire", []string{"12.3<|4", ".2.3<|4"}, second, 0, "ok, lost 0-0 unproved 0-0"},
+		{"the log is young, but two replicas lack the key", []string{"12.3<|4", ".2.3<|4", ".2.3<|4"}, second, 0, "deleted 0-0, ok, ok"},
+		{"the log is young, but the holder has fetched a compacted log", []string{"12<|.3.4|5", ".2.3.4<|5"}, second, 0, "deleted 0-0, ok"},
+		{"a gap between files may be a lost segment", []string{"21.3<|4", "2..|3<|4"}, day, 0, "ok, lost 1-1 unproved 1-1"},
+		{"two replicas may have lost the same segment",
+			[]string{"21.3<|4", "2..|3<|4", "2..|3<|4"}, day, 0, "ok, lost 1-1 unproved 1-1, lost 1-1 unproved 1-1"},
 
+		// A later value replaces the missing one. That is only an excuse if some cleaner may have reached both values.
 		{"a gap past every cleaner", []string{"1|232|4", "1<|.32|4", "12324"}, day, 0, "ok, lost 1-1, ok"},
-		{"a third replica may have been further", []string{"1|232|4", "1<|.32|4"}, day, 0, "ok, ok"},
-		{"a follower has fetched gaps", []string{"1|23424|5", "1<|.3.24|5", "1234245"}, day, 0, "ok, ok, ok"},
-		{"replaced only past every cleaner", []string{"12|1|3", ".2<|1|3", "1213"}, day, 0, "ok, lost 0-0, ok"},
-		{"the same beside the only value of a key", []string{"1245|1|3", ".2.5<|1|3", "124513"}, day, 0, "ok, lost 0-0 lost 2-2, ok"},
+		{"the cleaner of a replica that isn't given may be further", []string{"1|232|4", "1<|.32|4"}, day, 0, "ok, ok"},
+		{"several gaps show that a leader's cleaner was further", []string{"1|23424|5", "1<|.3.24|5", "1234245"}, day, 0, "ok, ok, ok"},
+		{"no cleaner has reached the later value", []string{"12|1|3", ".2<|1|3", "1213"}, day, 0, "ok, lost 0-0, ok"},
+		{"no cleaner has reached the later value, and another key is lost",
+			[]string{"1245|1|3", ".2.5<|1|3", "124513"}, day, 0, "ok, lost 0-0 lost 2-2, ok"},
 		{"a repair has lowered the cleaner's offset", []string{"121|3", ".2<1|3", "1213"}, day, 0, "ok, ok, ok"},
-		{"a cleaner was stopped halfway", []string{"132|12|4", ".3.<|12|4", "132124"}, day, 0, "ok, ok, ok"},
+		{"several early removals show an interrupted cleaner", []string{"132|12|4", ".3.<|12|4", "132124"}, day, 0, "ok, ok, ok"},
 
+		// The replicas whose records aren't those of the majority differ. On a tie, all of them do.
 		{"other content", []string{"21<|3", "21<|3", "2 1=other <|3"}, day, 0, "ok, ok, differs 1-1"},
-		{"other content in a thinned batch", []string{"212<|3", ". 1=other 2<|3"}, day, 2, "differs 0-1, differs 0-1"},
+		{"other content in a compacted batch", []string{"212<|3", ". 1=other 2<|3"}, day, 2, "differs 0-1, differs 0-1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var paths []string
