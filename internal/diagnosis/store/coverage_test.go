@@ -101,7 +101,7 @@ func TestCoverageOfNamedFiles(t *testing.T) {
 		{"an index whose log is verified too", "ab", With{checksAll, Given("0.index")}, ""},
 		{"an index together with its log",
 			"ab", With{scope(store.Scope{Indexes: store.IndexesChecked, LogDepth: store.HeadersOnly}), Given("0.index", "0.log", "0.timeindex")}, ""},
-		{"a command that selects its segments needs no indexes",
+		{"a command that searches only some segments needs no indexes",
 			"ab", With{scope(store.Scope{Logs: true, Indexes: store.IndexesChecked, Selects: true}), Given("0.log")}, ""},
 		{"a checkpoint belongs to no segment", "a", With{checksAll, Given(HighWatermarks)}, ""},
 	}.Check(t, leftOutAfterOpeningAll)
@@ -131,7 +131,7 @@ func TestCoverageIfNoFileWasOpened(t *testing.T) {
 		{"a command that reads no segments", "ab|c", nil, ""},
 		{"a running broker may have deleted the files", "ab|c", With{checksAll, Running}, ""},
 		{"the partition is being deleted", "ab|c", With{checksAll, Suffix(Deleting, "t-0")}, ""},
-		{"a partition that is being deleted has indexes without a log", "ab|c", With{checksAll, Remove("2.log"), Suffix(Deleting, "t-0")}, ""},
+		{"a missing log is normal in a partition that is being deleted", "ab|c", With{checksAll, Remove("2.log"), Suffix(Deleting, "t-0")}, ""},
 	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open()) })
 }
 
@@ -152,6 +152,8 @@ func TestWhichLogsLackAnIndex(t *testing.T) {
 	}.Check(t, func(c *Cluster) string { return leftOut(c, c.Open(), "index") })
 }
 
+// The command intends to read logs, but never opens the only one, which normally fails the run. Accept says that the user tolerates
+// this, for example with --ignore. The log is then still counted as unread ("1 not-read"), but "fails" doesn't follow.
 func TestAnAcceptedFileCountsButDoesntFail(t *testing.T) {
 	c := Changed(t, "a", readsLogs)
 	s := c.Open()
@@ -161,6 +163,8 @@ func TestAnAcceptedFileCountsButDoesntFail(t *testing.T) {
 	}
 }
 
+// The command intends to read logs, but opens neither 0.log nor 1.log. The user only tolerates that for 1.log (Accept), for example with
+// --ignore. Both logs are counted as unread, and 0.log still fails the run.
 func TestAcceptingAFileExcusesNoOther(t *testing.T) {
 	c := Changed(t, "a|b", readsLogs)
 	s := c.Open()
@@ -170,7 +174,8 @@ func TestAcceptingAFileExcusesNoOther(t *testing.T) {
 	}
 }
 
-// The exit code already reports the interrupt, so the two unopened logs don't count. The two indexes of the missing log still do.
+// The user presses Ctrl-C before 0.log and 2.log are opened. They aren't counted as unread, because the exit code already reports the
+// interrupt. 1.log is missing regardless of the interrupt, so its two index files are still counted ("2 log-absent").
 func TestAnInterruptExcusesOnlyTheUnopenedFiles(t *testing.T) {
 	c := Changed(t, "a|b|c", readsLogs, Remove("1.log"))
 	ctx, interrupt := context.WithCancel(t.Context())
@@ -182,7 +187,8 @@ func TestAnInterruptExcusesOnlyTheUnopenedFiles(t *testing.T) {
 	}
 }
 
-// The reader of such a file reports the error, unless a running broker has deleted the file.
+// A log disappears after the run has listed it, so opening it fails. The code that opens it reports that error, unless a running broker
+// has deleted the file. So the store must neither count the log as left out nor fail the run, and the result is "".
 func TestAFileThatHasVanishedDoesntCountAsUnreadable(t *testing.T) {
 	c := Changed(t, "a", readsLogs)
 	s := c.Open()
@@ -195,8 +201,9 @@ func TestAFileThatHasVanishedDoesntCountAsUnreadable(t *testing.T) {
 	}
 }
 
-// The run has opened all files, and has found a fault in the log while it compared both indexes with it. Damage leaves those two indexes
-// checked in part, and a read error also fails the run. A gap leaves nothing out, so the result is "".
+// A log with a fault can't confirm all entries of its two indexes. After damage, those two count as checked in part ("2 log-damaged").
+// After a read error, they count as unchecked, which also "fails" the run. A gap in the offsets is only a warning, and leaves nothing
+// out ("").
 func TestWhichFaultsOfALogLeaveItsIndexesUnconfirmed(t *testing.T) {
 	for _, row := range []struct {
 		code     finding.Code
@@ -216,8 +223,9 @@ func TestWhichFaultsOfALogLeaveItsIndexesUnconfirmed(t *testing.T) {
 	}
 }
 
-// A tally is dropped only if findings have reported all its files. The partition has two indexes whose log retention may have deleted
-// (index-alone), and two whose log is missing (log-absent). The output for people merges these two tallies.
+// A run counts its unchecked files by reason, and drops a count only if findings have already named all its files. Retention may have
+// deleted 0.log, which leaves two indexes ("2 index-alone"), but not 4.log ("2 log-absent"). ForPeople merges the two counts, and
+// WithoutReportedOrphans drops both or neither.
 func TestTalliesThatFindingsHaveReported(t *testing.T) {
 	c := Changed(t, "ab|cd|ef|g", scope(store.Scope{Logs: true, Selects: true}), Remove("0.log", "4.log"))
 	all := c.Open().Coverage()
@@ -238,7 +246,9 @@ func TestTalliesThatFindingsHaveReported(t *testing.T) {
 	}
 }
 
-// A tally names the smallest of its paths, whatever their order. The test compares only the beginning of the text, without the advice.
+// Each count of unchecked files has the smallest path as its example, here 0.log, although the user has named 1.log first. There are two
+// counts, because the logs were never opened, and were named without their indexes. Adding an empty Coverage changes nothing. The test
+// ignores the advice at the end of the text.
 func TestATallyNamesItsFirstFile(t *testing.T) {
 	c := Changed(t, "a|b", checksAll, Given("1.log", "0.log"))
 	var sum store.Coverage
@@ -254,28 +264,28 @@ func TestATallyNamesItsFirstFile(t *testing.T) {
 	}
 }
 
-// A stray is a segment file or an archive that belongs to no target. A run that reads logs adopts it as a further target, unless it
-// reads that file anyway, or the command must leave it alone. The result lists the adopted paths in the log dir "0", and after "unread"
-// those that are reported as skipped. "" means that there are neither.
+// A search may find segment files or archives outside the regular files of any partition ("strays"). A run that reads logs reads those
+// too, unless it reads the file anyway, or must leave it alone. The result lists the paths that it adds, and after "unread" those that
+// it reports as skipped. "0" is the log dir, and the option repeats turns off the usual removal of duplicate paths.
 func TestWhichStraysARunAdopts(t *testing.T) {
 	inPlace := scope(store.Scope{Logs: true, InPlace: true})
 	asBroker := scope(store.Scope{Logs: true, AsBroker: true})
 	fixture := With{readsLogs, readsArchives, Copied} // "0" is then a folder that no broker uses
 	Rows{
 		{"a renamed log", "a", With{fixture, Copy("0.log", "a.bin")}, "0/a.bin"},
-		{"a renamed log that is already a target", "a", With{fixture, Copy("0.log", "a.bin"), Given(".", "a.bin"), repeats}, ""},
-		{"a renamed log that is a target through a link",
+		{"a renamed log that the user has named is not added again", "a", With{fixture, Copy("0.log", "a.bin"), Given(".", "a.bin"), repeats}, ""},
+		{"a renamed log that the user has named through a link",
 			"a", With{fixture, Copy("0.log", "a.bin"), link("../b.bin", "a.bin"), Given(".", "../b.bin"), repeats}, ""},
 		{"a renamed log in a log dir from --config", "a", With{readsLogs, Copy("0.log", "a.bin"), Config("", "0"), Given()}, "0/a.bin"},
 		{"a temporary file of rsync", "a", With{fixture, Copy("0.log", ".a.log.Xy12Zq")}, ""},
 		{"an empty index beside a renamed log",
 			"a", With{fixture, Copy("0.log", "x/a.log"), Write("x/a.timeindex", "")}, "0/x/a.log, 0/x/a.timeindex"},
 		{"the log dir in an archive", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".")}, "0/a.tar/0"},
-		{"an archive that is already a target", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".", "a.tar"), repeats}, ""},
+		{"an archive that the user has named is not added again", "a", With{fixture, Archived, Rename("../packed.tar", "a.tar"), Given(".", "a.tar"), repeats}, ""},
 		{"another program's snapshot", "a", With{fixture, Write("a.snapshot", "\x00\x01\x02")}, ""},
 		{"another program's checkpoint", "a", With{fixture, Write("a.checkpoint", "\x00\x01\x02")}, ""},
 		{"a renamed snapshot of the metadata has batches", "a", With{fixture, Copy("0.log", "a.checkpoint")}, "0/a.checkpoint"},
-		{"an index stands for its log, which is adopted once",
+		{"an index stands for its log, which is added once",
 			"a", With{fixture, Copy("0.log", "a.log"), Write("a.index", ""), option(func(o *store.Options) { o.IndexMeansLog = true })}, "0/a.log"},
 
 		// In a copy, 0.log.gz is read in the place of 0.log, so it is no stray.
@@ -286,7 +296,7 @@ func TestWhichStraysARunAdopts(t *testing.T) {
 		{"a command that writes in place can't use a compressed log", "a", With{fixture, inPlace, compressed("0.log")}, "unread 0/t-0/0.log.gz"},
 
 		// These files are in a broker's log dir. A command that answers as a broker would (asBroker) opens no stray.
-		{"a backup beside its log is skipped", "a", With{readsLogs, Copy("0.log", "0.log.orig")}, "unread 0/t-0/0.log.orig"},
+		{"a backup beside its log is reported, but not read", "a", With{readsLogs, Copy("0.log", "0.log.orig")}, "unread 0/t-0/0.log.orig"},
 		{"the partition has the stray's segment anyway", "a", With{asBroker, Copy("0.log", "t-0/old/0.log")}, ""},
 		{"the partition lacks the stray's segment", "a", With{asBroker, Copy("0.log", "t-0/old/5.log")}, "unread 0/t-0/old/5.log"},
 	}.Check(t, func(c *Cluster) string {

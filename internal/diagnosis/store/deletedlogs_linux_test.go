@@ -21,8 +21,8 @@ func deletedLogs(s *store.Store, p *logdir.Partition) string {
 // deleted removes a log that a running broker has open.
 func deleted(log string) Change { return With{RunningWith("t-0/*.log"), Remove(log)} }
 
-// A log that was deleted while the broker has it open only counts if the run would have read it. The result lists the base offsets of
-// the deleted logs that count.
+// A running broker may hold the last copy of a deleted .log open. That only matters to a run that would have read the log, and not if
+// --newest or a range of offsets excludes it. The result lists the base offsets of the deleted logs that matter.
 func TestWhichDeletedLogsARunWouldHaveRead(t *testing.T) {
 	newest := func(segments int) Change { return filter(logdir.Filter{Newest: segments}) }
 	rows{
@@ -36,7 +36,8 @@ func TestWhichDeletedLogsARunWouldHaveRead(t *testing.T) {
 	}.check(t, deletedLogs)
 }
 
-// The command has found out that its selection begins at offset 3. The result lists the base offsets of the deleted logs that count.
+// A running broker still has the deleted 2.log open. The command has found out that it only needs the records from offset 3 on, so that
+// log only matters if it reaches offset 3. The result lists the base offsets of the deleted logs that matter.
 func TestDeletedLogsBeforeASelectionDontCount(t *testing.T) {
 	rows{
 		{"the deleted log ends with offset 3", "ab|cd|e", With{deleted("2.log")}, "[2]"},

@@ -15,8 +15,8 @@ func settings(text string) map[string]string {
 }
 
 // A broker validates its dynamic settings together, and applies none if one is wrong, so retention.ms is then only a guess. A row has
-// the dynamic settings of the broker and of the cluster, and the static ones. The test of internal/inspect/usage with a real broker has
-// these kinds too.
+// the dynamic settings of the broker and of the cluster, and further lines of server.properties, which always sets an unlimited
+// retention (-1). The test of internal/inspect/usage with a real broker has these kinds too.
 func TestDynamicRetention(t *testing.T) {
 	applied := Setting[int64]{5, FromCluster, true}    // the cluster's value is certain
 	refusable := Setting[int64]{5, FromCluster, false} // the cluster's value is a guess

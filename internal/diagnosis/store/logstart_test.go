@@ -10,9 +10,9 @@ import (
 	"github.com/kafsck/kafsck/internal/disk/logdir"
 )
 
-// The leader epochs begin at the log start offset, so they show a deletion of records that log-start-offset-checkpoint has forgotten.
-// "suggests 3" is the log start offset that only the epochs show. "lost" follows if startup would bring back deleted records that
-// matter, and "" means that there is no doubt about the log start.
+// When records are deleted, a broker also moves the start of its first leader epoch, here to offset 3. So the epochs show a deletion
+// that log-start-offset-checkpoint has forgotten. "suggests 3" is the log start offset that only the epochs show. "lost" follows if
+// startup would bring back deleted records that matter, and "" means that there is no doubt about the log start.
 func TestALostLogStart(t *testing.T) {
 	deletedBefore3 := With{Epochs(3), Stopped}
 	forgotten := With{deletedBefore3, Empty(LogStarts)}
@@ -36,14 +36,14 @@ func TestALostLogStart(t *testing.T) {
 		{"remote storage may still have the deleted records",
 			"~~~d|e", With{forgotten, Epochs(1), retention("60000"), TopicConfig("remote.storage.enable", "true")}, "suggests 1, lost"},
 
-		// The deleted records don't matter if a known retention.ms has expired every segment that has some. The records are an hour old,
-		// unless After sets the clock.
+		// The deleted records don't matter if a known retention.ms has expired every segment that has some. Record n is written at
+		// second n, and the clock is at one hour, unless After sets it.
 		{"the segments have expired", "ab|cd|e", With{forgotten, retention("60000")}, "suggests 3"},
 		{"the segments haven't expired yet", "ab|cd|e", With{forgotten, retention("60000"), After(time.Second)}, "suggests 3, lost"},
 		{"only the segments from the log start on are too young",
 			"ab|cd|e", With{forgotten, Epochs(2), retention("1000"), After(2500 * time.Millisecond)}, "suggests 2"},
-		{"an expired segment has lost its log", "ab|cd|e", With{forgotten, retention("60000"), Remove("0.log")}, "suggests 3"},
-		{"retention.ms is only a guess", "ab|cd|e", With{forgotten, After(1000 * time.Hour)}, "suggests 3, lost"},
+		{"a missing 0.log has no records to bring back, and 2.log has expired", "ab|cd|e", With{forgotten, retention("60000"), Remove("0.log")}, "suggests 3"},
+		{"without metadata, the default retention.ms is only a guess", "ab|cd|e", With{forgotten, After(1000 * time.Hour)}, "suggests 3, lost"},
 		{"retention doesn't apply to a compacted topic",
 			"ab|cd|e", With{forgotten, retention("60000"), TopicConfig("cleanup.policy", "compact")}, "suggests 3, lost"},
 

@@ -25,7 +25,7 @@ func TestANewerKafkaForbidsWrites(t *testing.T) {
 		{"a known release", "a", With{KRaft(0)}, ""},
 		{"a newer release", "a", With{newerKafka}, "refused, one note"},
 		{"a newer release, in a run that replays the metadata", "a", With{newerKafka, replays}, "refused, one note"},
-		{"the replay ends at damage before the upgrade", "a", With{KRaft(0), newerKafka, CorruptMetadata(1), replays}, "refused, one note"},
+		{"the upgrade is found even if the replay ends at earlier damage", "a", With{KRaft(0), newerKafka, CorruptMetadata(1), replays}, "refused, one note"},
 		{"the upgrade is in an unfinished transaction",
 			"a", With{KRaft(0), Metadata(beginTransaction), newerKafka, replays}, "refused, one note"},
 		{"an unreadable metadata log shows no newer release", "a", With{KRaft(0), Unreadable(MetadataLog), replays}, ""},
@@ -45,8 +45,9 @@ func TestANewerKafkaForbidsWrites(t *testing.T) {
 	})
 }
 
-// A fault may be a new format only in the cluster whose metadata shows a newer Kafka. The result says whether that holds for a fault in
-// a log of broker 0.
+// A Kafka that is newer than kafsck may write formats that look like damage. That explanation only holds in the cluster whose metadata
+// log shows the newer release. "true" means that it holds for a fault in a log of broker 0. Given("..") makes kafsck find the log dirs
+// by searching their parent.
 func TestInWhichLogDirsAFaultMayBeANewFormat(t *testing.T) {
 	otherCluster := Meta("version=1 node.id=0 cluster.id=other")
 	newerNode := Broker(1, "a", newerKafka)
@@ -68,8 +69,8 @@ func TestInWhichLogDirsAFaultMayBeANewFormat(t *testing.T) {
 	})
 }
 
-// With a newer Kafka, a fault that a new format could explain is reported as unsupported. A mere info, or a missing index, keeps its
-// code.
+// With a Kafka that is newer than kafsck, an unknown magic byte may be a new format, so that error is reported as unsupported. The same
+// finding keeps its code if it is a mere info. So does a missing index, which no new format explains.
 func TestWhichFaultsBecomeUnsupported(t *testing.T) {
 	c := Changed(t, "a", newerKafka)
 	for _, row := range []struct {
@@ -88,7 +89,9 @@ func TestWhichFaultsBecomeUnsupported(t *testing.T) {
 	}
 }
 
-// A new format may be in a partition, in the log dir itself, or in its cache of remote indexes.
+// The metadata shows a Kafka that is newer than kafsck, so a fault in any file of that log dir may be a new format. kafsck must find the
+// log dir from the path of a file in a partition, in the log dir itself, or in its cache of remote indexes. Given("..") makes it search
+// for the log dir, because for a named one, it would accept any file whose cluster is unknown.
 func TestWhereANewFormatMayBe(t *testing.T) {
 	c := Changed(t, "a", newerKafka, Mkdir("remote-log-index-cache"), Given(".."))
 	for _, file := range []string{"0.log", "meta.properties", "remote-log-index-cache/a.index"} {
@@ -98,8 +101,9 @@ func TestWhereANewFormatMayBe(t *testing.T) {
 	}
 }
 
-// kafsck has found the log dir by a search, so only a file that it places in that log dir may have a new format. "true" means that it
-// places the checkpoint there, and doesn't mistake the log dir for a partition.
+// The metadata shows a Kafka that is newer than kafsck, so a fault in a checkpoint of that log dir may be a new format ("true"). kafsck
+// has found the log dir by a search, and must tie the checkpoint to it by its path. It would fail to if it took the checkpoint's
+// directory for a partition, as the name or the lack of meta.properties might suggest.
 func TestWhichLogDirACheckpointBelongsTo(t *testing.T) {
 	Rows{
 		{"the log dir is named like a partition", "a", With{newerKafka, Rename(".", "../kafka-1")}, "true"},

@@ -17,8 +17,8 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// A walk yields one selection for each chosen partition or named file. The result has the logs of each selection in brackets, and "0" is
-// the log dir.
+// Walk visits each partition that passes the filter, and each file that the user has named. The result has the logs of each visit in
+// brackets, and "0" is the log dir.
 func TestWhichLogsAWalkSelects(t *testing.T) {
 	Rows{
 		{"a log dir", "ab|c", With{Has("u-0", "a")}, "[0/t-0/0.log 0/t-0/2.log] [0/u-0/0.log]"},
@@ -40,8 +40,8 @@ func TestWhichLogsAWalkSelects(t *testing.T) {
 	})
 }
 
-// Each command has its own rule for a directory with a suffix such as -delete, but reads it if the user has named it. "true" means that
-// the input has a marker, so that the command's rule applies.
+// Each command decides for itself whether to skip a partition directory with a suffix such as -delete. Marker reports that suffix
+// ("true"), but not if the user has named the directory, so that every command then reads it.
 func TestWhichInputsAreMarked(t *testing.T) {
 	Rows{
 		{"a partition of a log dir", "a", nil, "false"},
@@ -50,7 +50,8 @@ func TestWhichInputsAreMarked(t *testing.T) {
 	}.Check(t, func(c *Cluster) string { return fmt.Sprint(c.Open().Inputs()[0].Marker() != logdir.NoMarker) })
 }
 
-// Of reuses the FS that has listed the targets, unless an option changes how files are read.
+// store.Of makes a store from paths that another store has already listed, and normally shares that store's file system (FS). Rate,
+// Reading and Open change how files are read, so each of them needs a new FS, or it would have no effect.
 func TestAStoreOfListedTargetsReadsAsItsOptionsSay(t *testing.T) {
 	listed := Changed(t, "a").Open()
 	for name, row := range map[string]struct {
@@ -68,7 +69,8 @@ func TestAStoreOfListedTargetsReadsAsItsOptionsSay(t *testing.T) {
 	}
 }
 
-// Go panics if an iterator goes on after a break.
+// Walk and Partitions must stop when a loop breaks, although another partition and another log dir remain. Go panics if an iterator goes
+// on after a break, so the test needs no assertion.
 func TestTheCallerCanEndAWalk(t *testing.T) {
 	c := Changed(t, "a", Has("u-0", "a"), Broker(1, "a"))
 	s := c.Open()
@@ -80,8 +82,8 @@ func TestTheCallerCanEndAWalk(t *testing.T) {
 	}
 }
 
-// The result says whether "the log dir" itself is a target, whether "all of it" is chosen, and whether it was found "by a search" below
-// a given path. "" means that none of these holds.
+// The result says whether "the log dir" itself is to be read, and not just something in it, whether "all of it" passes the filter, and
+// whether any log dir was found "by a search" below a given path. "" means that none of these holds.
 func TestWhatARunCovers(t *testing.T) {
 	Rows{
 		{"the user names the log dir", "a", nil, "the log dir, all of it"},
@@ -97,6 +99,8 @@ func TestWhatARunCovers(t *testing.T) {
 	})
 }
 
+// A store caches its listings, and Reopen renews them, so the first log dir then shows the new partition u-0 beside t-0. The empty disk
+// must remain the second log dir, although no file marks it as one.
 func TestReopenShowsChanges(t *testing.T) {
 	c := Changed(t, "a", wholeBrokers, Disk("empty"))
 	s := c.Open()
@@ -107,8 +111,8 @@ func TestReopenShowsChanges(t *testing.T) {
 	}
 }
 
-// If all targets are journals of Graylog and there is no server.properties, the run assumes "Kafka 0.9" and that the logs are "never
-// compacted". Each journal gets "a note" in any case. The result lists which of the three apply.
+// Graylog keeps its journal in Kafka's format. If a run reads only such journals, and has no server.properties, it assumes "Kafka 0.9"
+// and that the logs are "never compacted". Each journal gets "a note" in any case. The result lists which of the three apply.
 func TestWhenTheDefaultsOfGraylogApply(t *testing.T) {
 	journal := With{Copied, Write(".lock", ""), RecoveryPoint(None), Rename("t-0", "messagejournal-0")}
 	Rows{
@@ -117,7 +121,7 @@ func TestWhenTheDefaultsOfGraylogApply(t *testing.T) {
 		{"the user's release overrides 0.9", "a", With{journal, Release(2, 8)}, "never compacted, a note"},
 		{"a journal beside a broker's log dir", "a", With{journal, Broker(1, "a")}, "a note"},
 		{"a journal with a server.properties", "a", With{journal, Config("", "0")}, "a note"},
-		{"no target at all", "a", With{Given("absent")}, ""},
+		{"no given path exists", "a", With{Given("absent")}, ""},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		return Those(
@@ -138,9 +142,9 @@ func TestWhenAnIndexIntervalIsEstimated(t *testing.T) {
 		{"every setting is known", everyBatch, With{configured("")}, ""},
 		{"the topic sets the interval", everyBatch, With{KRaft(0), TopicConfig("index.interval.bytes", "4096")}, ""},
 		{"an unseen server.properties may set the interval", everyBatch, With{KRaft(0)}, "suggested, likely"},
-		{"an unconfirmed server.properties sets it, and the topic doesn't",
+		{"a server.properties with other log.dirs sets it, and the topic doesn't",
 			everyBatch, With{KRaft(0), Config("log.index.interval.bytes=4096", "other")}, ""},
-		{"the topic may override server.properties",
+		{"with ZooKeeper, an unseen topic config may override server.properties",
 			everyBatch, With{Config(zooKeeper+"log.index.interval.bytes=4096", "0")}, "suggested, likely"},
 
 		// The indexes of t-0 are empty, so only another partition of the same topic can show the interval.
@@ -158,8 +162,8 @@ func TestWhenAnIndexIntervalIsEstimated(t *testing.T) {
 	})
 }
 
-// IndexesOfMissingLogs counts the indexes that are left of a log which a finding reports as missing. Only 2.log is missing and has
-// indexes: 0.log is there, 1.log never existed, and IndexMissing isn't about a missing log.
+// If a finding reports a missing log, IndexesOfMissingLogs counts the index files that are left of it. The deleted 2.log has left its
+// .index and .timeindex. The other rows count none: 0.log is there, 1.log never existed, and IndexMissing isn't about a missing log.
 func TestIndexesOfMissingLogs(t *testing.T) {
 	c := Changed(t, "ab|cd|e", Remove("2.log"))
 	s := c.Open()
@@ -179,6 +183,8 @@ func TestIndexesOfMissingLogs(t *testing.T) {
 	}
 }
 
+// Size adds up only the files that the run reads. The partition has two logs of equal size, so Logs is twice that of one named log, and
+// All is larger because of the indexes and other files. With --newest 1, only one log counts.
 func TestSizeCountsTheChosenFiles(t *testing.T) {
 	size := func(changes ...Change) store.Size { return Changed(t, "a|b", changes...).Open().Size() }
 	oneLog := size(Given("0.log")).Logs
@@ -190,7 +196,8 @@ func TestSizeCountsTheChosenFiles(t *testing.T) {
 	}
 }
 
-// Work that mostly waits gets a fixed number of goroutines, unless the run is limited to one worker.
+// Waiters is the number of goroutines for work that mostly waits for the disk. It is 16 however many workers there are, unless the user
+// has limited the run to one worker.
 func TestOneWorkerMeansOneWaiter(t *testing.T) {
 	const usualWaiters = 16
 	for workers, want := range map[int]int{1: 1, 2: usualWaiters} {
@@ -200,7 +207,9 @@ func TestOneWorkerMeansOneWaiter(t *testing.T) {
 	}
 }
 
-// A log dir in a backup has the ids of the real one, which must not count as a conflict.
+// The log dir contains backup.tar, an archive of itself, which the run finds and reads too. The archived log dir has the same ids as the
+// real one, which would be a conflict between two disks of one broker. So Dirs has only the real log dir, and the backup counts as the
+// only disk of its own broker.
 func TestALogDirInABackupIsCheckedByItself(t *testing.T) {
 	c := Changed(t, "a", KRaft(0), readsLogs, Archived, Rename("../packed.tar", "backup.tar"), Given("."))
 	s := c.Open()
@@ -210,6 +219,8 @@ func TestALogDirInABackupIsCheckedByItself(t *testing.T) {
 	}
 }
 
+// The run finds a renamed log, a.bin, in the first of a broker's two log dirs. A log dir that is only known through such a find may be a
+// backup, and is checked by itself. But the user has named this one, so its broker must still have both disks.
 func TestAStrayFileDoesntSeparateALogDirFromItsBroker(t *testing.T) {
 	c := Changed(t, "a", readsLogs, Copy("0.log", "t-0/a.bin"), Disk("d", Meta("version=0 broker.id=0"), Has("u-0", "a")))
 	s := c.Open()
@@ -228,6 +239,7 @@ func TestWhichDirectoriesAreABrokersLogDirs(t *testing.T) {
 	}.check(t, func(s *store.Store, p *logdir.Partition) string { return fmt.Sprint(s.IsLogDirOfBroker(p.LogDir())) })
 }
 
+// The path "-" reads an archive from standard input. Its log dir "0" then appears below the name "stdin".
 func TestStandardInputIsAPathToo(t *testing.T) {
 	c := Changed(t, "a", Archived)
 	c.Dirs, c.Options.Stdin = []string{"-"}, bytes.NewReader(c.Read(c.Path("../packed.tar")))
@@ -236,8 +248,9 @@ func TestStandardInputIsAPathToo(t *testing.T) {
 	}
 }
 
-// The command finds out that its answer depends only on offset 3 of t-0. Narrow returns the unread files that may have that offset, and
-// only those fail the run. The result lists them, and names a missing log by its first index.
+// With Narrow, a command says that its answer depends only on offset 3 of t-0. The result lists the unread files that may have that
+// offset, with a missing log named by its first index. The run fails because of those, unless the result says "no failure". The user has
+// named each partition.
 func TestWhichFilesNarrowMakesMatter(t *testing.T) {
 	Rows{
 		{"the missing log had the offset", "ab|cd|e", With{Remove("2.log")}, "[0/t-0/2.index]"},

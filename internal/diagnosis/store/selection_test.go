@@ -54,7 +54,8 @@ func openPatterns(t *testing.T, patterns string, filter logdir.Filter) (*Store, 
 }
 
 // A filter also applies to the partitions and files that the user names, for example with a shell pattern. If it excludes all of them,
-// the run ends with an error.
+// the run ends with an error. The log dir kafka-1 has a-0, a-1, b-0 and saved, and kafka-2 has c-0. The other paths are outside any log
+// dir. Each folder has the logs 0 and 1, gzipped in packed and mixed, and mixed also has a plain 2.log.
 func TestASelectionAppliesToNamedTargets(t *testing.T) {
 	enterSelectionTree(t)
 	ofA, newest := logdir.Filter{Topic: "a"}, logdir.Filter{Newest: 1}
@@ -101,6 +102,8 @@ func TestASelectionAppliesToNamedTargets(t *testing.T) {
 	}
 }
 
+// The pattern names a-0 and b-0 on the disk kafka-1, and c-0 on kafka-2. The filter leaves only c-0 to be read. kafka-1 must still count
+// as a log dir, because it is a disk of the same broker, and Reopen must not change that.
 func TestAnExcludedDiskStaysAmongTheLogDirs(t *testing.T) {
 	enterSelectionTree(t)
 	s, err := openPatterns(t, "kafka-?/?-0", logdir.Filter{Topic: "c"})
@@ -122,16 +125,17 @@ func TestAnExcludedDiskStaysAmongTheLogDirs(t *testing.T) {
 }
 
 // The logs that the user names in one directory form one partition, even if they are compressed. If two of them have the same base
-// offset, each log stays by itself.
+// offset, each log stays by itself. packed, mixed and twice each have 0.log.gz and 1.log.gz. mixed also has 2.log, and twice also has
+// 1.log.
 func TestTheNamedLogsOfADirectoryFormOnePartition(t *testing.T) {
 	enterSelectionTree(t)
-	for patterns, want := range map[string][]int{ // the number of logs in the partition of each target
+	for patterns, want := range map[string][]int{ // for each named log, the number of logs in its partition
 		"packed/*/*.gz":                 {2, 2},
 		"packed/*/*1.log.gz":            {1},
 		"mixed/*/*":                     {3, 3, 3},
 		"mixed/*/*.gz":                  {2, 2},
 		"twice/*/*.gz":                  {2, 2},
-		"twice/*/*":                     {1, 1, 1}, // two versions of a log
+		"twice/*/*":                     {1, 1, 1}, // 1.log and 1.log.gz have the same base offset
 		"packed/*/*.gz twice/*/*0.log*": {2, 2, 1},
 	} {
 		s, err := openPatterns(t, patterns, logdir.Filter{})

@@ -59,7 +59,7 @@ func TestSegmentBytes(t *testing.T) {
 
 		// The flag for the broker's retention stands in for a missing server.properties, so the defaults then count as known.
 		{"the retention flag, and no server.properties", "a", With{KRaft(0), brokerRetention(time.Hour)}, "1073741824 from default"},
-		{"the retention flag, and an unconfirmed server.properties",
+		{"the retention flag, and a server.properties that may be another broker's",
 			"a", With{KRaft(0), brokerRetention(time.Hour), Config("", "other")}, "perhaps 1073741824 from default"},
 		{"the retention flag, and the broker's own server.properties",
 			"a", With{configured(""), brokerRetention(time.Hour)}, "1073741824 from default"},
@@ -157,8 +157,9 @@ func TestWhoseConfigItIs(t *testing.T) {
 	})
 }
 
-// The --leaders file also shows dynamic settings, which a KRaft broker doesn't know yet while it loads its logs. The result has
-// segment.index.bytes for the running broker and during loading. Its default is 10 MiB (10485760).
+// The --leaders file is the saved output of kafka-topics.sh --describe. Its 800 may be a dynamic broker setting, which a KRaft broker
+// doesn't know yet while it loads its logs, so it then uses the default of 10 MiB (10485760). The result has segment.index.bytes for the
+// running broker and during loading.
 func TestWhenABrokerLoadsWithTheSettingsOfTheLeadersFile(t *testing.T) {
 	leaders := leadersSay("t", "segment.index.bytes=800")
 	rows{
@@ -169,6 +170,8 @@ func TestWhenABrokerLoadsWithTheSettingsOfTheLeadersFile(t *testing.T) {
 	})
 }
 
+// LearnLeaders gives an open store the output of kafka-topics.sh --describe, in which the topic has retention.ms=5. A later call with
+// nil must not discard that setting.
 func TestAStoreKeepsTheLeadersThatItHasLearned(t *testing.T) {
 	c := Changed(t, "a", Given("t-0"))
 	s := c.Open()
@@ -180,6 +183,8 @@ func TestAStoreKeepsTheLeadersThatItHasLearned(t *testing.T) {
 	}
 }
 
+// ConfiguredDirs and Unparsed return the log.dirs and the unreadable values of the server.properties from --config. Without that flag,
+// both must return nil instead of panicking.
 func TestARunWithoutAConfigHasNoConfiguredSettings(t *testing.T) {
 	s := Changed(t, "a").Open()
 	if dirs, unparsed := s.ConfiguredDirs(), s.Unparsed(); dirs != nil || unparsed != nil {

@@ -49,8 +49,8 @@ func glob(c *Cluster, pattern string) []string {
 }
 
 // A run opens the log dirs of server.properties if the user gives no path, or if a command about whole brokers gets one of that broker's
-// disks. The result lists the targets, and as "error" the paths that can't be opened. "0" and "d" are log dirs, and the user gives "0"
-// unless a row says otherwise.
+// disks. The result lists what the run reads, and as "error" the paths that can't be opened. "0" and "d" are log dirs, and the user
+// gives "0" unless a row says otherwise.
 func TestTheDisksOfABroker(t *testing.T) {
 	second := Disk("d", Meta("version=0 broker.id=0"), Has("u-0", "a"), Withheld)
 	both := With{second, Config(zooKeeper, "0", "d")}
@@ -61,9 +61,9 @@ func TestTheDisksOfABroker(t *testing.T) {
 		{"a partition doesn't stand for its broker", "a", With{both, wholeBrokers, Given("t-0")}, "partition 0/t-0"},
 		{"a file doesn't stand for its broker", "a", With{both, wholeBrokers, Given("0.log")}, "file 0/t-0/0.log"},
 
-		// The disk "d" brings in the disk "0", which replaces only its own partitions among the targets.
-		{"a partition of that disk is replaced", "a", With{both, wholeBrokers, Given("t-0", "../d")}, "log dir d, log dir 0"},
-		{"a file of that disk stays", "a", With{both, wholeBrokers, Given("0.log", "../d")}, "file 0/t-0/0.log, log dir d, log dir 0"},
+		// The user gives the disk "d", so the run adds the disk "0". That replaces the given partitions of "0", but no other path.
+		{"a partition of the added disk is replaced", "a", With{both, wholeBrokers, Given("t-0", "../d")}, "log dir d, log dir 0"},
+		{"a file of the added disk stays", "a", With{both, wholeBrokers, Given("0.log", "../d")}, "file 0/t-0/0.log, log dir d, log dir 0"},
 		{"a copy outside any log dir stays",
 			"a", With{both, wholeBrokers, Copy("t-0", "../saved"), Given("../saved", "../d")}, "partition saved, log dir d, log dir 0"},
 		{"a partition of another broker stays",
@@ -104,8 +104,8 @@ func TestWhichEmptyDirectoriesAreDisks(t *testing.T) {
 	}.Check(t, targets)
 }
 
-// A folder with segments is read as a partition, even without a partition's name. The result lists the targets, where "0" is the log dir
-// and "saved" is such a folder.
+// A folder with segments is read as a partition, even without a partition's name. The result lists what the run reads, where "0" is the
+// log dir and "saved" is such a folder.
 func TestFoldersOfSegments(t *testing.T) {
 	aboveLogDir := With{Copy("0.log", "../0.log"), Given("..")}
 	besideLogDir := With{Copy("0.log", "../saved/0.log"), Given("..")}
@@ -132,8 +132,8 @@ func TestFoldersOfSegments(t *testing.T) {
 	}.Check(t, targets)
 }
 
-// A pattern such as fixtures/* also matches paths that aren't Kafka's. SkipForeign drops those that evidently aren't, if another target
-// remains. The result lists the remaining targets, and as "error" the folders that are refused. "0" is the parent of t-0.
+// A pattern such as fixtures/* also matches paths that aren't Kafka's. SkipForeign drops those that evidently aren't, if another path
+// remains. The result lists what the run still reads, and as "error" the folders that are refused. "0" is the parent of t-0.
 func TestPathsThatArentKafkas(t *testing.T) {
 	skipForeign := With{readsLogs, option(func(o *store.Options) { o.SkipForeign = true })}
 	beside := func(name, content string) Change { return With{skipForeign, Copied, Write(name, content)} }
@@ -156,8 +156,9 @@ func TestPathsThatArentKafkas(t *testing.T) {
 	}.Check(t, targets)
 }
 
-// A path with commas is a list, as in log.dirs, unless it exists or none of its parts does. Each path counts once, unless the command
-// repeats. The result lists the targets, and as "error" the paths that can't be opened. "0" and "1" are log dirs.
+// A path with commas is a list, as in log.dirs, unless it exists or none of its parts does. A path that is given twice is read once,
+// unless the command sets Options.Repeats. The result lists what the run reads, and as "error" the paths that can't be opened. "0" and
+// "1" are log dirs.
 func TestListsOfPaths(t *testing.T) {
 	list := Do(func(c *Cluster) { c.Dirs = []string{strings.Join(c.Dirs, ", ")} })
 	Rows{
@@ -168,12 +169,12 @@ func TestListsOfPaths(t *testing.T) {
 		{"a list of places in an archive",
 			"a", With{Has("u-0", "a"), Archived, Given("../packed.tar/0/t-0", "../packed.tar/0/u-0"), list}, "partition packed.tar/0/t-0, partition packed.tar/0/u-0"},
 		{"a path twice", "a", With{Given("0.log", "0.log")}, "file 0/t-0/0.log"},
-		{"a path twice, for a command that repeats", "a", With{Given("0.log", "0.log"), repeats}, "file 0/t-0/0.log, file 0/t-0/0.log"},
+		{"a path twice, with Options.Repeats", "a", With{Given("0.log", "0.log"), repeats}, "file 0/t-0/0.log, file 0/t-0/0.log"},
 	}.Check(t, targets)
 }
 
-// With IndexMeansLog, the path of an index stands for the log of its segment, if that log exists. The result is the target in the log
-// dir "0", or an "error" for a path that can't be opened.
+// With IndexMeansLog, the path of an index stands for the log of its segment, if that log exists. The result is what the run reads in
+// the log dir "0", or an "error" for a path that can't be opened.
 func TestWhenAnIndexStandsForItsLog(t *testing.T) {
 	indexMeansLog := option(func(o *store.Options) { o.IndexMeansLog = true })
 	Rows{
@@ -199,7 +200,7 @@ func TestThePathOfALinkedPartition(t *testing.T) {
 }
 
 // The paths to which a shell expands DIR/* stand for DIR, if that is a log dir, a partition or a folder of remote segments. The result
-// lists the targets, and "0" is the log dir.
+// lists what the run reads, and "0" is the log dir.
 func TestAnExpandedPatternStandsForItsDirectory(t *testing.T) {
 	// In remote storage, the name of a folder ends with the topic id, and that of a segment with the id of its upload.
 	const remoteFolder = "../store/t-0-BwAAAAAAAAAAAAAAAAAAAA/"
@@ -217,11 +218,11 @@ func TestAnExpandedPatternStandsForItsDirectory(t *testing.T) {
 		{"a single remote log stays a file",
 			"a", With{Copy("0.log", remote+".log"), expanded(remote + ".*")}, "file store/t-0-BwAAAAAAAAAAAAAAAAAAAA/0-CQAAAAAAAAAAAAAAAAAAAA.log"},
 
-		// A command that repeats normally keeps each path, but not if it selects among the files.
+		// Options.Repeats normally keeps each given path, but not if the command or a filter chooses among the segments.
 		{"the command selects its segments", "a", With{expanded("t-0/*"), repeats, scope(store.Scope{Selects: true})}, "partition 0/t-0"},
 		{"the user has given a filter", "a", With{expanded("t-0/*"), repeats, filter(logdir.Filter{Newest: 1})}, "partition 0/t-0"},
 
-		// Reading the log dir would skip these paths, so they stay targets of their own.
+		// Reading the log dir would skip these paths, so they are read separately.
 		{"an archive in a log dir", "a", With{Archived, Rename("../packed.tar", "z.tar"), expanded("*")}, "log dir 0, log dir 0/z.tar/0"},
 		{"a folder of segments in a log dir", "a", With{Copy("0.log", "z/0.log"), expanded("*")}, "log dir 0, partition 0/z"},
 
@@ -309,6 +310,8 @@ func TestNotes(t *testing.T) {
 	})
 }
 
+// server.properties is for broker 1, but the log dir is broker 0's, so a note says that its settings aren't used. The user names two
+// partitions of that log dir, which must not give the note twice.
 func TestANoteAboutALogDirAppearsOnce(t *testing.T) {
 	c := Changed(t, "a", Has("u-0", "a"), Config("broker.id=1", "0"), Given("t-0", "u-0"))
 	if notes := c.Open().Notes(); len(notes) != 1 {
@@ -351,7 +354,7 @@ func TestWhatARunSaysAboutItsSelection(t *testing.T) {
 		{"one of two partition numbers doesn't exist", "a", With{topics("", 0, 1)}, "matches no partition"},
 		{"a number misses, and a topic was given too", "a", With{topics("t", 0, 1)}, "matches no partition, must match both"},
 		{"a filter by topic can't apply to a file outside any partition", "a", With{download, topics("t")}, "have no effect"},
-		{"the only target is a file outside any partition", "a", With{download, Given("../x/a.log"), topics("t")}, "have no effect"},
+		{"the only path is a file outside any partition", "a", With{download, Given("../x/a.log"), topics("t")}, "have no effect"},
 		{"all segments are too old, but a partition without any remains",
 			"a", With{since(time.Now().Add(time.Hour)), Broker(1, "a", Remove("0.*"))}, "older than"},
 

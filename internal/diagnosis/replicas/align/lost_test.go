@@ -107,8 +107,8 @@ func describe(a Difference) string {
 }
 
 // A replica has lost the records that another replica, the holder, still has, and that compaction can't have removed. The result has
-// "ok" or the fields of Difference with their offsets for each replica, and doesn't depend on the order of the replicas. For pace and
-// oneBatchTo, see draw.
+// "ok" or the fields of Difference with their offsets for each replica, in either order of the replicas. pace is the time between two
+// offsets, and tombstones expire after a day. The offsets below oneBatchTo share one batch, which is reported as a whole.
 func TestLost(t *testing.T) {
 	for _, c := range []struct {
 		name             string
@@ -137,7 +137,8 @@ func TestLost(t *testing.T) {
 		{"two replicas may have lost the same segment",
 			[]string{"21.3<|4", "2..|3<|4", "2..|3<|4"}, day, 0, "ok, lost 1-1 unproved 1-1, lost 1-1 unproved 1-1"},
 
-		// A later value replaces the missing one. That is only an excuse if some cleaner may have reached both values.
+		// A later value replaces the missing one. That only explains the gap if some cleaner may have reached both values. Without
+		// metadata, kafsck assumes three replicas.
 		{"a gap past every cleaner", []string{"1|232|4", "1<|.32|4", "12324"}, day, 0, "ok, lost 1-1, ok"},
 		{"the cleaner of a replica that isn't given may be further", []string{"1|232|4", "1<|.32|4"}, day, 0, "ok, ok"},
 		{"several gaps show that a leader's cleaner was further", []string{"1|23424|5", "1<|.3.24|5", "1234245"}, day, 0, "ok, ok, ok"},

@@ -125,7 +125,7 @@ func TestAMergeTakesEveryIntactBatch(t *testing.T) {
 		{"both are damaged at the same offset", pictures{"abc", "abc"}, With{Corrupt(1), On("1", Corrupt(1))}, "a?c"},
 		{"both end in damage", pictures{"ab", "ab"}, With{Corrupt(1), On("1", Corrupt(1))}, "a?"},
 		{"only the longer replica reaches the end, and is damaged there", pictures{"abc", "a"}, With{Corrupt(2)}, "ab?"},
-		{"the shorter replica ends intact where the damage begins", pictures{"abc", "ab"}, With{Corrupt(2)}, "ab"},
+		{"the shorter replica ends intact before the damage, so no loss is assumed", pictures{"abc", "ab"}, With{Corrupt(2)}, "ab"},
 	}.check(t, merged)
 }
 
@@ -179,8 +179,9 @@ func TestWhichBatchWinsAConflict(t *testing.T) {
 	}.check(t, merged)
 }
 
-// All pictures show files of one replica, as when --carve has found the same offsets several times on a disk. The further files don't
-// count as replicas of their own. The result draws the merged log, with ? for a damaged end, and the deciding rule after "by".
+// All pictures show files of one replica, as when --carve has found the same offsets several times on a disk. The files after the first
+// are marked as Further, and don't count as replicas of their own. The result draws the merged log, with ? for a damaged end. "by order"
+// means that the first file has won a tie.
 func TestFurtherFilesOfAReplica(t *testing.T) {
 	rows{
 		{"two further files form no majority, so the first file wins", pictures{"ax", "ab", "ab"}, nil, "ax by order"},
@@ -194,8 +195,8 @@ func TestFurtherFilesOfAReplica(t *testing.T) {
 	})
 }
 
-// The user has named single logs of the first replica, so a gap between them may be a log that was left out. The merge then fills that
-// gap from the other replica. The result draws the merged log.
+// The user has named single logs of the first replica (it has no Listing), so a gap between them may be a log that was left out. The
+// merge then fills that gap from the other replica, even though compaction could explain it. The result draws the merged log.
 func TestGapsInAReplicaOfSingleLogs(t *testing.T) {
 	rows{
 		{"a gap inside a log is compaction, and stays", pictures{"2.1|<4", "211|4"}, nil, "2.14"},
@@ -207,9 +208,9 @@ func TestGapsInAReplicaOfSingleLogs(t *testing.T) {
 	})
 }
 
-// No checksum covers a base offset, and in a compacted log a wrong one may fit into a gap. A merge keeps such a batch once, at the
-// offset that the majority or an adjoining batch confirms. The result draws the merged log, and names the deciding rule after "by",
-// unless one offset was evidently wrong. "undamaged" is the rule that prefers a confirmed offset.
+// No checksum covers a base offset, and in a compacted log a wrong one may fit into a gap. Shift moves a batch there, and the indexes
+// are emptied so that they don't reveal it. A merge keeps the batch once, at the offset that the majority or an adjoining batch confirms
+// ("by undamaged"). The result draws the merged log, and names no rule if one offset was evidently wrong.
 func TestTheSameBatchAtTwoOffsets(t *testing.T) {
 	rows{
 		{"an adjoining batch confirms the earlier offset",
@@ -237,8 +238,9 @@ func TestTheSameBatchAtTwoOffsets(t *testing.T) {
 	}.check(t, merged)
 }
 
-// The first replica has a batch at offset 3, and the second has the same batch at offset 5. That is reported as "differs", unless there
-// is damage beside either copy. A producer may then have sent the batch twice, and "" means that no difference is reported.
+// The first replica has a batch at offset 3, and the second has the same batch at offset 5, so one offset seems wrong ("differs"). But a
+// producer may have sent the batch twice, and damage beside either copy may hide the other copy in that replica. No difference is then
+// reported, and the result is "".
 func TestWhenDamageExplainsTheSameBatchAtTwoOffsets(t *testing.T) {
 	two := pictures{"12.4...89|<5", "12.4...89|<5"}
 	moved := On("1", Shift(3, 5), Empty("0.*index"))
@@ -272,8 +274,8 @@ func TestTheMostCompactedVersionIsKept(t *testing.T) {
 		// The offsets that a pending .swap file covers don't count as compacted away, so the merge fills them.
 		{"without a swap, the gap stays", pictures{"2|3.|1|<4", "2|3|1|1|4"}, nil, "23.14"},
 		{"the swap covers the gap", pictures{"2|3.|1|<4", "2|3|1|1|4"}, With{Write("2.log.swap", "")}, "23114"},
-		{"the swap begins at an earlier segment", pictures{"2|3.|1|<4", "2|3|1|1|4"}, With{Write("0.log.swap", "")}, "23.14"},
-		{"the swap begins within the gap", pictures{"2..|1|<4", "2|1|1|1|4"}, With{Write("2.log.swap", "")}, "2.114"},
+		{"a swap of an earlier segment doesn't cover the gap", pictures{"2|3.|1|<4", "2|3|1|1|4"}, With{Write("0.log.swap", "")}, "23.14"},
+		{"the swap begins within the gap, so only offset 2 is filled", pictures{"2..|1|<4", "2|1|1|1|4"}, With{Write("2.log.swap", "")}, "2.114"},
 	}.check(t, merged)
 }
 
@@ -321,7 +323,7 @@ func TestWhichGapsAreALoss(t *testing.T) {
 		{"a single replica", pictures{"1.3|<4"}, nil, "ok"},
 		{"a log can't be read", pictures{"12|3", "12|<3"}, With{Unreadable("0.log")}, "fails"},
 
-		// A gap isn't a loss if the files explain it, or if the other replica has no record there either.
+		// A gap isn't "lost" if the files explain it, or if the other replica has no record there either. Visible damage is "damaged".
 		{"a damaged batch", pictures{"123|4", "123|<4"}, With{Corrupt(1)}, "damaged 1-1, ok"},
 		{"a batch that can be corrected", pictures{"123|4", "123|<4"}, With{Flip(1)}, "damaged 1-1, ok"},
 		{"a log is gone, but its indexes are left", pictures{"1|2|<3", "1|2|3"}, With{Remove("1.log")}, "damaged 1-1, ok"},
@@ -332,7 +334,7 @@ func TestWhichGapsAreALoss(t *testing.T) {
 		// A later segment shows a gap, even if it is empty. A log that merely ends early, or ends in damage, has no gap.
 		{"only an empty log follows the gap", pictures{"1.|<", "12|3"}, nil, "lost 1-1, ok"},
 		{"the first replica lags", pictures{"1|<", "1|23"}, nil, "ok, ok"},
-		{"damage precedes the empty log", pictures{"12.|<", "123|4"}, With{Corrupt(1)}, "ok, ok"},
+		{"the damaged end before the empty log may have had the missing record", pictures{"12.|<", "123|4"}, With{Corrupt(1)}, "ok, ok"},
 		{"the log ends in damage", pictures{"123", "12|<34"}, With{Corrupt(2)}, "ok, ok"},
 		{"a flipped bit has moved the last batch far ahead", pictures{"12.|<", "123|4"}, With{Shift(1, 4097), Empty("0.*index")}, "ok, ok"},
 		{"a replica has no log", pictures{"1|<2", "1|<2"}, With{Remove("t-0/*.log")}, "ok, ok"},
@@ -346,7 +348,7 @@ func TestWhichGapsAreALoss(t *testing.T) {
 		{"without leader epochs, nothing shows that the first segment existed",
 			pictures{"1|2|<3", "1|2|3"}, With{KRaft(0, 1), TopicConfig("cleanup.policy", "compact"), Remove("0.*"), noEpochs}, "ok, ok"},
 
-		// If the replicas disagree, the minority differs. On a tie, all of them do.
+		// If the replicas disagree, the minority differs. On a tie, all of them do. Shift moves the first replica's batch from 2 to 4.
 		{"a batch is at two offsets", pictures{"1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "differs 4-4, differs 2-2"},
 		{"the majority has that batch at the earlier offset",
 			pictures{"1.3...7|<8", "1.3...7|<8", "1.3...7|<8"}, With{Shift(2, 4), Empty("0.*index")}, "differs 4-4, ok, ok"},
@@ -370,7 +372,7 @@ func TestAGapBeyondEveryCleanerIsALoss(t *testing.T) {
 }
 
 // The first replica lacks values that the second one, the holder, still has. Each later offset at which the holder is damaged may hide a
-// record that replaces one of those values, so that the gap is no loss. The result has "ok" or the lost offsets for each replica.
+// newer value of one of those keys, so that compaction would explain the gap. The result has "ok" or the lost offsets for each replica.
 // "unproved" marks a loss that is only likely.
 func TestWhenDamageMayHideAReplacement(t *testing.T) {
 	rows{
@@ -378,7 +380,7 @@ func TestWhenDamageMayHideAReplacement(t *testing.T) {
 		{"one damaged offset can't hide the replacements of three keys",
 			pictures{"....5|<6", "12345|6"}, With{On("1", Corrupt(3))}, "lost 0-2, ok"},
 
-		// The damage doesn't excuse a gap between two files that the first replica's own cleaner can't have made.
+		// Despite the damage, a gap between two files is a likely loss if the first replica's own cleaner can't have made it.
 		{"the cleaner hasn't reached the gap",
 			pictures{"1|<.|3.5|6", "1|2|345|<6"}, With{Remove("1.*"), On("1", Corrupt(3))}, "lost 1-1 unproved 1-1, ok"},
 		{"the cleaner has passed the gap", pictures{"1.|3.5|<6", "12|345|<6"}, With{On("1", Corrupt(3))}, "ok, ok"},
@@ -418,9 +420,9 @@ func TestWhatLeaderEpochsSayAboutAGap(t *testing.T) {
 	}.check(t, differences)
 }
 
-// The first replica lacks values that the second one has, and a tombstone for each would fit into a gap that both share. That is an
-// unproved loss of the first replica, unless there are three such places, or the log is as old as delete.retention.ms. The second
-// replica then has keys that were "deleted". The result has "ok" or the faults with their offsets for each replica.
+// The first replica lacks values that the second one has. Either it has lost them, or the second has missed their tombstones, which have
+// since expired from a gap that both share. kafsck assumes an "unproved" loss, unless there are three such places, or the log is as old
+// as delete.retention.ms. It then blames the second replica for keeping "deleted" keys. The result has one entry per replica.
 func TestWhenAReplicaHasEvidentlyMissedTombstones(t *testing.T) {
 	retention := func(ms string) Change { return With{KRaft(0, 1), TopicConfig("delete.retention.ms", ms)} }
 	rows{
@@ -463,6 +465,8 @@ func TestLostTombstones(t *testing.T) {
 // withoutKey replaces the first log by a record without a key, which a cleaner discards.
 var withoutKey = Write("0.log", batchtest.NewBatch(0, 1000, batchtest.Record{Value: []byte("v")}).Encode())
 
+// The first replica is compacted, and lacks offset 0, which the second one has. Compaction keeps the only value of a key, so that is a
+// loss. But a cleaner discards a record without a key, so both replicas are then "ok".
 func TestARecordWithoutAKeyIsntLost(t *testing.T) {
 	rows{
 		{"the missing record has a key", pictures{".|<2", "1|2"}, nil, "lost 0-0, ok"},
@@ -483,7 +487,7 @@ func TestLostTransactions(t *testing.T) {
 		{"the missing marker is below the log start", pictures{"A.1|<2", "A+1|2"}, With{LogStart(2)}, "ok, ok"},
 		{"the missing marker is at the log start", pictures{"A.1|<2", "A+1|2"}, With{LogStart(1)}, "lost 1-1, ok"},
 		{"the second replica's damage may hide an abort marker", pictures{"..1.2|<3", "A-1+2|3"}, With{On("1", Corrupt(1))}, "ok, ok"},
-		{"one offset that both lack may have aborted two records", pictures{"...+1|<2", " A=x  B=x .+1|2"}, nil, "lost 0-1 unproved 0-1, ok"},
+		{"one offset that both lack may have been the abort marker of two records", pictures{"...+1|<2", " A=x  B=x .+1|2"}, nil, "lost 0-1 unproved 0-1, ok"},
 	}.check(t, differences)
 }
 
@@ -543,7 +547,8 @@ func batchOf(producer int64, offsets ...int32) Change {
 }
 
 // Two batches with the same offsets, producer and leader epoch are versions of one batch, and a version may have lost records. Any other
-// two batches differ. The result has "ok" or a fault with the offsets of the whole batch for each replica.
+// two batches differ. batchOf writes a batch for the offsets 0 to 2, with a record and a key of its own at each listed offset. The
+// result has "ok" or a fault with the offsets of the whole batch for each replica.
 func TestVersionsOfOneBatch(t *testing.T) {
 	two := pictures{"abc|<d", "abc|<d"}
 	rows{
@@ -556,7 +561,8 @@ func TestVersionsOfOneBatch(t *testing.T) {
 	}.check(t, differences)
 }
 
-// The result has one list for each batch of the merged log, with the numbers of the replicas that hold that batch.
+// During a merge, Holds says which replicas have the current batch. The result has one list for each batch of the merged log, with the
+// numbers of those replicas.
 func TestWhichReplicasHoldABatch(t *testing.T) {
 	rows{
 		{"a single replica", pictures{"ab"}, nil, "[0] [0]"},
@@ -593,8 +599,9 @@ func wrapper(offsets ...int64) Change {
 	return With{Write("0.log", batchtest.NewWrapper(1, batchtest.Snappy, batchtest.Compression{}, messages...).Append(nil)), Empty("0.*index")}
 }
 
-// Compaction shrinks the offsets of a compressed v1 message to those of its remaining records. The shorter message is still a version of
-// the longer one, and has lost a record that nothing replaces. The result has "ok" or the offsets of the whole message for each replica.
+// Compaction shrinks the offsets of a compressed v1 message to those of its remaining records, which wrapper lists. The shorter message
+// is still a version of the longer one. Each record has a key of its own, so a missing one is a loss. The result has "ok" or the offsets
+// of the whole message for each replica.
 func TestVersionsOfACompressedMessage(t *testing.T) {
 	two := pictures{"abc|<d", "abc|<d"}
 	rows{
@@ -604,8 +611,9 @@ func TestVersionsOfACompressedMessage(t *testing.T) {
 	}.check(t, differences)
 }
 
-// In a compacted topic, a compressed v1 message with fewer records within the offsets of another is a version of that message, and the
-// result is "". Any other difference is a "conflict", which the merge has to decide.
+// wrapper writes a compressed v1 message with records at the listed offsets. In a compacted topic, one with fewer records within the
+// offsets of another is a compacted version of it, and the result is "". Any other difference is a "conflict", which the merge has to
+// decide.
 func TestWhichCompressedMessagesConflict(t *testing.T) {
 	two := pictures{"abcd|<e", "abcd|<e"}
 	rows{
@@ -619,7 +627,8 @@ func TestWhichCompressedMessagesConflict(t *testing.T) {
 	})
 }
 
-// The same records may be in other batches, for example after a repair. Replicas only differ if their records do. The result has "ok" or
+// The same records may be in other batches, for example after a repair, and replicas only differ if their records do. The first replica
+// has one batch with records at the listed offsets, and the second has a batch for each of the offsets 0 to 2. The result has "ok" or
 // the differing offsets for each replica.
 func TestOtherBatchBoundaries(t *testing.T) {
 	single := func(offset int64) []byte {
