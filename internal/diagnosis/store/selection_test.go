@@ -21,7 +21,7 @@ func enterSelectionTree(t *testing.T) {
 	for _, disk := range []string{"kafka-1", "kafka-2"} {
 		tree[disk+"/meta.properties"] = &fstest.MapFile{Data: batchtest.MetaProperties(1, "c", [16]byte{disk[6]})}
 	}
-	for _, dir := range []string{"kafka-1/a-0", "kafka-1/a-1", "kafka-1/b-0", "kafka-1/saved", "kafka-2/c-0", "copies/deep/a-0", "copies/other", "download"} {
+	for _, dir := range []string{"kafka-1/a-0", "kafka-1/a-1", "kafka-1/b-0", "kafka-1/saved", "kafka-2/c-0", "copies/deep/a-0", "copies/other", "download", "stdin"} {
 		for base := range int64(2) {
 			tree[dir+"/"+batchtest.FileName(base, ".log")] = &fstest.MapFile{Data: logAt(base)}
 		}
@@ -69,9 +69,13 @@ func TestASelectionAppliesToNamedTargets(t *testing.T) {
 		{"kafka-1/?-?", logdir.Filter{Topic: "a-1"}, "kafka-1/a-1"},
 		{"kafka-1/?-?/*.log", logdir.Filter{Topic: "b", Newest: 1}, "kafka-1/b-0/1.log"},
 
+		// A file of the log dir itself belongs to all partitions.
+		{"kafka-2/meta.properties kafka-1/?-0", ofA, "kafka-2/meta.properties kafka-1/a-0"},
+
 		// A folder without a partition's name is excluded inside a log dir. Elsewhere it stays, because its topic is unknown.
 		{"kafka-1/saved kafka-1/a-0", ofA, "kafka-1/a-0"},
 		{"download kafka-1/b-0", ofA, "download"},
+		{"stdin kafka-1/b-0", ofA, "stdin"}, // a folder with the name that stands for standard input
 		{"copies", ofA, "copies/deep/a-0"},
 
 		// Compressed logs count as segments.

@@ -427,6 +427,18 @@ func TestFilter(t *testing.T) {
 	}
 }
 
+func TestSegmentFlagsAreOnlyThoseThatWereGiven(t *testing.T) {
+	since := time.Date(2024, 1, 2, 0, 0, 0, 0, time.UTC)
+	for want, filter := range map[string]logdir.Filter{
+		"--newest 1": {Newest: 1},
+		"--modified-since 2024-01-02T00:00:00.000Z": {ModifiedSince: since},
+	} {
+		if got := filter.SegmentFlags(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestRenamedKRaftSnapshotStaysInItsDirectory(t *testing.T) {
 	const name = "node1.snapshot.00000000000000000450.checkpoint"
 	target, err := logdir.Disk.Open(filepath.Join(write(t, t.TempDir(), name), name))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -90,6 +91,18 @@ func TestEachLogDecidesForItsOwnRecords(t *testing.T) {
 		got := dumpOf(t, withSchema(t, fiveFields, settings), nil, sample(t, logs))
 		if got.String() != "<1>" || slices.ContainsFunc(got.summaries, func(s Summary) bool { return s.Decoding.IsIncomplete }) {
 			t.Errorf("%s: got %q, %+v", settings, got.String(), got.summaries)
+		}
+	}
+}
+
+// A record that is too large to read may have a frame, so the plain records around an ambiguous one no longer decide.
+func TestARecordAboveTheLimitLeavesTheFramingOpen(t *testing.T) {
+	plain, ambiguous := batchtest.KV("k", "\x02\x04\x06\x08\x00"), batchtest.KV("k", "\x00\x00\x00\x00\x0c0000\x02x")
+	for size, undecoded := range map[int64]int64{1000: 0, 2 * recordbatch.MaxRecordSize: 1} {
+		log := logOf(batchtest.NewBatch(0, 0, plain, ambiguous, plain), batchtest.Bomb(batchtest.Zstd, 3, size))
+		got := dumpOf(t, withSchema(t, fiveFields, "%s to=2"), nil, fileIn(sample(t, changes{"0.log": log}), "0.log"))
+		if decoding := got.summaries[0].Decoding; decoding.Undecoded != undecoded {
+			t.Errorf("before a record of %d bytes: %+v", size, decoding)
 		}
 	}
 }

@@ -60,6 +60,14 @@ func TestABackupIsOnlyDumpedIfItIsNamed(t *testing.T) {
 	}.run(t)
 }
 
+func TestASearchSkipsANamedDeletedLogOnlyBesideALogInUse(t *testing.T) {
+	deleted := changes{"0.log.deleted": oneRecord(batchtest.KV("k", "old"))}
+	sampleCases{
+		{"beside a log", deleted, "0.log.deleted 4.log", "data key=k", counts{"payload: old": 0, "payload: v": 4}},
+		{"beside an index", deleted, "0.log.deleted 4.index", "data key=k", counts{"payload: old": 1}},
+	}.run(t)
+}
+
 func TestAnUnknownFileIsAnErrorInAnyFormat(t *testing.T) {
 	unknown := changes{"notes.txt": []byte("These are not records.\n")}
 	sampleCases{{"a format string", unknown, "notes.txt", "%s", counts{"failed:": 1}}}.run(t)

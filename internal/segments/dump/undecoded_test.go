@@ -64,6 +64,19 @@ func TestUndecodedRecordsAreCountedIfTheOutputMayHideThem(t *testing.T) {
 	}
 }
 
+func TestAnAbortedRecordOnlyCountsAsUndecodedIfTheExportIncludesIt(t *testing.T) {
+	const unknown = "\x00\x00\x00\x00\x02\x04hi"
+	aborted := inTransaction(batchtest.NewBatch(2, 20, batchtest.KV("k", unknown)))
+	log := logOf(aborted, batchtest.Marker(3, 30, 1, 0, false, 0))
+	dir := sample(t, changes{schemasLog: registryLog(), "0.log": log})
+	for settings, want := range map[string]int64{"kcat": 0, "kcat value=absent": 0, "kcat uncommitted": 1} {
+		got := dumpIn(t, dir, "0.log", "use-schemas "+settings).summaries[0].Decoding
+		if got.Undecoded != want || got.IsIncomplete != (want > 0) {
+			t.Errorf("%s: %+v", settings, got)
+		}
+	}
+}
+
 func TestUnknownSchemasAreCountedWithoutASubject(t *testing.T) {
 	const unknown = "\x00\x00\x00\x00\x02\x04hi!"
 	registry := oneRecord(batchtest.KV(`{"keytype":"SCHEMA","subject":"other-value","version":1,"magic":1}`, stringSchema))

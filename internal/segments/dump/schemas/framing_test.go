@@ -162,6 +162,28 @@ func TestTheStatedFramingIsTheOnlyOneThatIsTried(t *testing.T) {
 	}
 }
 
+func TestATombstoneNeedsNoFrameButAnEmptyValueDoes(t *testing.T) {
+	s := Sources{Registry: replay(registered("t-value", 1, 1, `"int"`, ""))}
+	for want, value := range map[string][]byte{"raw": nil, "misfit": {}} {
+		if _, got := outcomeIn(s, []batchtest.Record{{Value: value}}, 0); got != want {
+			t.Errorf("%#v: got %s, want %s", value, got, want)
+		}
+	}
+}
+
+// Only the registry needs the id in the header to find the schema.
+func TestASchemaFileDecodesAValueWhoseHeaderIsMalformed(t *testing.T) {
+	log := []batchtest.Record{withFrameInHeader(batchtest.KV("k", "\x0e"), "no frame")}
+	for want, s := range map[string]Sources{
+		"7":      {Value: fileOf(t, `"int"`)},
+		"misfit": {Registry: replay(registered("t-value", 1, 1, `"int"`, ""))},
+	} {
+		if _, got := outcomeIn(s, log, 0); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 const lacking = "lacks its schema"
 
 func TestAValueWithoutASubject(t *testing.T) {
