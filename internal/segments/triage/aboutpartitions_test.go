@@ -13,8 +13,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// d1 and d2 are the disks of one broker. If the run has seen both, a command about a partition on d1 gets both, although --topic
-// selects nothing on d2. A copy is named by its own path.
+// d1 and d2 are the log dirs of one broker, and the run has --topic a, which selects nothing on d2. If the user has given paths on both,
+// a suggested status for d1/a-0 still gets both, because the other disk may change its advice. A copy outside the log dirs is named by
+// its own path.
 func TestAStepAboutAPartitionKeepsTheOtherDisks(t *testing.T) {
 	tree := fstest.MapFS{}
 	for _, disk := range []string{"d1", "d2"} {
@@ -35,10 +36,10 @@ func TestAStepAboutAPartitionKeepsTheOtherDisks(t *testing.T) {
 		partition string
 		want      advice.Command
 	}{
-		{[]string{"d1"}, own, status.Paths(own)},
-		{[]string{"d1", "d2"}, own, withBothDisks},
-		{[]string{own, other}, own, withBothDisks},
-		{[]string{"d1", "d2", copied}, copied, status.Paths(copied)},
+		{[]string{"d1"}, own, status.Paths(own)},                     // the run hasn't seen d2
+		{[]string{"d1", "d2"}, own, withBothDisks},                   // both log dirs were given
+		{[]string{own, other}, own, withBothDisks},                   // a partition of each was given
+		{[]string{"d1", "d2", copied}, copied, status.Paths(copied)}, // the command is about the copy
 	} {
 		s, err := store.Open(t.Context(), c.given, store.Options{Filter: logdir.Filter{Topic: "a"}})
 		if err != nil {

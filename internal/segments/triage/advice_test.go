@@ -130,9 +130,9 @@ var newest = Do(func(c *Cluster) {
 	c.Options.SelectionFlags.Segments = advice.Run("--newest", "1")
 })
 
-// In a log dir, only status and repair know enough to change a log. A check suggests status for what a crash explains or startup
-// repairs, and repair for other damage. The result is the gist of the step: "repair 0" is that command for the log dir 0, and "" is no
-// step.
+// A sanity check ends with one suggested next step. In a log dir, that is kafsck status for what a crash explains or startup repairs, and
+// kafsck repair for other damage. The result is that command ("repair 0" gets the log dir 0), a constant for advice without a command, or
+// "" for no step.
 func TestTheStepForALogDir(t *testing.T) {
 	Rows{
 		{"nothing is wrong", "ab|cd", With{Stopped}, ""},
@@ -167,9 +167,9 @@ func TestTheStepForALogDir(t *testing.T) {
 	}.Check(t, afterCheck)
 }
 
-// The user gives the folders a and b, in which kafsck finds the damaged log dir a/0 and the log dir b/1. The suggested repair only
-// gets another log dir if it is the only broker below its given path, and is another node of the same cluster. The result is that
-// command.
+// The user gives the folders a and b. In them, two() puts the damaged log dir a/0 (node 0 of cluster c) and the intact log dir b/1. The
+// suggested repair also gets b/1, which may have the lost records, but only if it is the only broker in its folder, and is another node
+// of the same cluster. The result is that command.
 func TestWhichLogDirsAStepNames(t *testing.T) {
 	inCluster := func(node int, id string) Change {
 		return With{Meta(fmt.Sprintf("version=0 broker.id=%d cluster.id=%s", node, id)), Stopped}
@@ -192,9 +192,9 @@ func TestWhichLogDirsAStepNames(t *testing.T) {
 	}.Check(t, afterCheck)
 }
 
-// The step for a log dir gives its reason if startup deals with the fault, a crash explains it, or all logs are missing. It also says
-// if the repair plan covers more than the user has named. The result lists the phrases that the step has, and is "" for a plain
-// repair.
+// The next step after a check gives its reason if startup deals with the fault, a crash explains it, or all logs are missing. It also
+// says if the repair plan covers more than the user has named. The result lists which of the phrases in the last line it has, and is ""
+// if it just suggests kafsck repair.
 func TestWhyALogDirNeedsAStep(t *testing.T) {
 	Rows{
 		// Startup deals with all faults.
@@ -204,13 +204,13 @@ func TestWhyALogDirNeedsAStep(t *testing.T) {
 		{"startup would also remove a deleted partition", "ab", With{Tear(1), unflushed, Has("u-0", "a"), Suffix(Deleting, "u-0"), Append("1.snapshot", "x")}, "removes deleted partitions"},
 
 		// After a crash, the need for a repair depends on whether another broker has the newest records.
-		{"a lost end", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "newest records"},
-		{"a lost end and an older index", "ab|c", With{Cut(2), Empty("2.*index"), Remove("3.snapshot"), RecoveryPoint(2), wrongIndex("t-0", 0)}, "newest records"},
-		{"a lost end and the newest snapshot", "ab", With{Cut(1), unflushed, HighWatermark(2), Write("1.snapshot", "x")}, "newest records"},
-		{"an older index and the newest snapshot", "ab|c", With{wrongIndex("t-0", 0), Append("3.snapshot", "x")}, "only indexes and snapshots"},
+		{"acknowledged records are cut off", "ab", With{Cut(1), unflushed, HighWatermark(2)}, "newest records"},
+		{"a wrong older index beside that loss changes nothing", "ab|c", With{Cut(2), Empty("2.*index"), Remove("3.snapshot"), RecoveryPoint(2), wrongIndex("t-0", 0)}, "newest records"},
+		{"a damaged newest snapshot beside that loss changes nothing", "ab", With{Cut(1), unflushed, HighWatermark(2), Write("1.snapshot", "x")}, "newest records"},
+		{"an older index and the newest snapshot are wrong, but no record is lost", "ab|c", With{wrongIndex("t-0", 0), Append("3.snapshot", "x")}, "only indexes and snapshots"},
 
 		// The step is a repair.
-		{"a log dir without any log may be a clone of a repository", "ab", With{Stopped, Remove("0.log")}, "gitignore"},
+		{"a log dir without any log may come from a repository that ignores *.log", "ab", With{Stopped, Remove("0.log")}, "gitignore"},
 		{"another partition has its log", "ab", With{Stopped, Remove("0.log"), Has("u-0", "a")}, ""},
 		{"only a partition was named", "ab", With{Stopped, Corrupt(0), Given("t-0")}, "whole log dir"},
 	}.Check(t, says("cuts off", "repairs this", "removes deleted partitions", "newest records", "only indexes and snapshots", "gitignore", "whole log dir"))
@@ -224,13 +224,14 @@ func loose(name string) Change {
 // garbageAtEnd follows the batches of the first log.
 var garbageAtEnd = Append("0.log", batchtest.Noise(1, 500))
 
-// No broker uses a copy, so kafsck repair doesn't handle it. The step is to salvage the intact records, or to copy the files again if
-// the copying has probably caused the fault. The result is the gist of the step.
+// A copy is a partition outside any log dir. No broker uses it, so kafsck repair doesn't handle it. The next step is to salvage the
+// intact records, or to copy the files again if the copying has probably caused the fault. The result is the suggested command, or a
+// constant for advice without one.
 func TestTheStepForACopy(t *testing.T) {
 	undecodable := batchtest.NewBatch(0, 1, batchtest.KV("k", "v"))
 	undecodable.Records[0].OffsetDelta = 5
 	Rows{
-		// Salvage gets the damaged partitions. It only gets --heal if a plain copy would be empty.
+		// Salvage gets the damaged partitions. It only gets --heal, which tries to correct a batch, if no batch is intact.
 		{"a damaged batch", "ab|cd", With{Corrupt(0), copied}, "salvage 0/t-0 --out-dir OUT"},
 		{"only decoding finds a damaged record under a right checksum", "a|b", With{Write("0.log", undecodable.Encode()), copied}, "salvage 0/t-0 --decode --out-dir OUT"},
 		{"the only batch is damaged", "a", With{Corrupt(0), copied}, "salvage 0/t-0 --heal --out-dir OUT"},
@@ -253,12 +254,12 @@ func TestTheStepForACopy(t *testing.T) {
 
 		// Other files have the fault.
 		{"salvage rebuilds damaged leader epochs", "ab", With{Write("t-0/leader-epoch-checkpoint", "x"), copied}, "salvage 0/t-0 --out-dir OUT"},
-		{"the metadata log has a gap", "~~cd", With{Rename("t-0", MetadataDir), Copied, Given(MetadataDir)}, "status LOGDIR"},
+		{"a metadata log that lacks its start must be restored on its broker", "~~cd", With{Rename("t-0", MetadataDir), Copied, Given(MetadataDir)}, "status LOGDIR"},
 		{"an index has no offset in its name", "ab", With{Write("t-0/x.index", ""), copied}, "mkdir -p OUT && mkdir OUT/t-0 && mv 0/t-0/x.index OUT/t-0"},
 
 		// A loose log is outside any partition. It is salvaged by itself if it has an intact batch.
 		{"a loose log", "ab", With{Corrupt(0), loose("capture.log")}, "salvage loose/capture.log --out-dir OUT"},
-		{"a loose log with another extension", "ab", With{Corrupt(1), loose("capture.bin")}, "salvage --carve loose/capture.bin --out-dir OUT"},
+		{"a file that isn't named .log needs --carve", "ab", With{Corrupt(1), loose("capture.bin")}, "salvage --carve loose/capture.bin --out-dir OUT"},
 		{"the only batch of a loose log is damaged", "a", With{Corrupt(0), loose("capture.log")}, captureFileAgain},
 		{"a loose log with only garbage may be no segment", "a", With{Write("0.log", batchtest.Noise(1, 500)), loose("capture.log")}, getSegmentElsewhere},
 		{"garbage follows the batches of a loose log", "ab", With{garbageAtEnd, loose("capture.log")}, "salvage loose/capture.log --out-dir OUT"},
@@ -268,8 +269,8 @@ func TestTheStepForACopy(t *testing.T) {
 	}.Check(t, afterCheck)
 }
 
-// kafsck salvage would merge loose logs into one partition, although they may be unrelated. So the step names one, and says "repeat
-// that" if another loose log is damaged.
+// A loose log is a .log outside any partition. kafsck salvage would merge several of them into one partition, although they may be
+// unrelated. So the step names one, and says "repeat that" if another loose log is damaged.
 func TestWhenTheStepForALooseLogMustBeRepeated(t *testing.T) {
 	Rows{
 		{"one loose log has two faults", "abc", With{Corrupt(0), garbageAtEnd, loose("a.log")}, ""},
@@ -296,7 +297,8 @@ func TestWhenSalvageMustDecode(t *testing.T) {
 	}
 }
 
-// kafsck can't repair batches that were pasted as hex, so the user should check the text. The result is the gist of the step.
+// kafsck can't repair batches that were pasted as hex, so the user should check the text. In each row, pasted saves the log as such text,
+// and gives kafsck that file. The result is the suggested command, or a constant for advice without one.
 func TestTheStepForPastedText(t *testing.T) {
 	pasted := Do(func(c *Cluster) {
 		c.Apply(Write("../pasted.txt", hex.EncodeToString(c.Read(c.Path("0.log")))), Given("../pasted.txt"))
@@ -313,8 +315,8 @@ func TestTheStepForPastedText(t *testing.T) {
 func TestWhenTheStepForAnArchiveBlamesTheCopying(t *testing.T) {
 	Rows{
 		{"the newest index is wrong", "ab", With{wrongIndex("t-0", 0), Archived}, "copy of a running broker"},
-		{"the broker was stopped", "ab", With{wrongIndex("t-0", 0), Stopped, Archived}, ""},
-		{"the note about a lost end already says so", "ab", With{Cut(1), unflushed, HighWatermark(2), Archived}, ""},
+		{"a stopped broker changes no files during the copy", "ab", With{wrongIndex("t-0", 0), Stopped, Archived}, ""},
+		{"the finding about a cut log already names that cause", "ab", With{Cut(1), unflushed, HighWatermark(2), Archived}, ""},
 	}.Check(t, says("copy of a running broker"))
 }
 
@@ -327,17 +329,18 @@ var savedAsUTF16 = Do(func(c *Cluster) {
 	c.Apply(Write("0.log", text))
 })
 
-// The step for a damaged copy offers --baseline to accept the damage, and other alternatives where they can work. It never says to
-// stop a broker. The result lists the phrases that the step has.
+// The advice for a damaged copy (a partition outside any log dir) mentions --baseline, with which a CI job accepts intended damage. It
+// adds other alternatives where they can work, and never says to stop a broker. The result lists which of the phrases in the last line
+// the advice has.
 func TestWhatTheStepForACopyAdds(t *testing.T) {
 	Rows{
 		{"a damaged batch", "ab", With{Corrupt(0), copied}, "--baseline"},
 		{"intact batches before a torn end can be salvaged", "ab", With{Tear(1), copied}, "--baseline, original is gone"},
 		{"a torn first batch leaves nothing to salvage", "ab", With{Tear(0), copied}, "--baseline"},
 		{"a torn end in an archive gets no salvage", "ab", With{Tear(1), Copied, Archived}, "--baseline"},
-		{"zeros", "ab", With{Zeros("0.log", 5000), copied}, "--baseline, without the zeros"},
+		{"salvage can write a copy without the zeros at the end", "ab", With{Zeros("0.log", 5000), copied}, "--baseline, without the zeros"},
 		{"zeros in an archive get no salvage", "ab", With{Zeros("0.log", 5000), Copied, Archived}, "--baseline"},
-		{"no batch is intact", "a", With{Corrupt(0), copied}, "--baseline, add --from"},
+		{"no batch is intact, so only another replica can help", "a", With{Corrupt(0), copied}, "--baseline, add --from"},
 		{"the damaged directory is a stray", "ab", With{Corrupt(0), Suffix(Stray, "t-0"), Copied}, "--baseline, no longer serves"},
 		{"a stray and a normal partition are damaged", "ab", With{Corrupt(0), Copy("t-0", "u-0"), Suffix(Stray, "t-0"), Copied}, "--baseline"},
 		{"a checkpoint beside the partition is damaged too", "ab", With{Corrupt(0), Copied, Write(LogStarts, "x")}, "--baseline, how to fix the error in"},
@@ -346,8 +349,9 @@ func TestWhatTheStepForACopyAdds(t *testing.T) {
 	}.Check(t, says("--baseline", "original is gone", "without the zeros", "add --from", "no longer serves", "how to fix the error in", "originals are gone too", "stop the broker"))
 }
 
-// Faulty indexes are rebuilt by a command that names as few logs as it can, so that the rebuild reads no others. It repeats the flags
-// of the check that still matter. The result is the gist of the step.
+// For faulty indexes, a check suggests a rebuild that names as few logs as it can, so that it reads no others. It repeats the flags of
+// the check that still matter. In the rows, wrong damages 0.index of a stopped broker's t-0, and alsoIn adds partitions with the same
+// fault. The result is the suggested command.
 func TestTheStepForIndexes(t *testing.T) {
 	wrong := With{Stopped, wrongIndex("t-0", 0)}
 	alsoIn := func(partitions ...string) (changes With) {
@@ -370,8 +374,8 @@ func TestTheStepForIndexes(t *testing.T) {
 		{"one of two segments", "ab|cd", wrong, rebuildInPlace + "0/t-0/0.log"},
 		{"the only segment", "ab", wrong, rebuildInPlace + "0/t-0"},
 		{"a missing index comes along", "ab|cd|e", With{wrong, Remove("2.timeindex")}, rebuildInPlace + "0/t-0/0.log 0/t-0/2.log"},
-		{"four segments", "a|b|c|d|e|f", With{Stopped, without(4)}, rebuildInPlace + "0/t-0/0.log 0/t-0/1.log 0/t-0/2.log 0/t-0/3.log"},
-		{"five segments", "a|b|c|d|e|f", With{Stopped, without(5)}, rebuildInPlace + "0/t-0"},
+		{"four of six segments lack an index", "a|b|c|d|e|f", With{Stopped, without(4)}, rebuildInPlace + "0/t-0/0.log 0/t-0/1.log 0/t-0/2.log 0/t-0/3.log"},
+		{"five of six segments lack an index", "a|b|c|d|e|f", With{Stopped, without(5)}, rebuildInPlace + "0/t-0"},
 		{"a swap is pending", "ab|cd|e", With{wrong, Copy("2.log", "2.log.swap")}, rebuildInPlace + "0/t-0"},
 
 		// For more than three partitions, it names their log dir if the user has given that.
@@ -410,32 +414,32 @@ func TestTheStepForIndexes(t *testing.T) {
 	}.Check(t, afterCheck)
 }
 
-// A rebuild in a broker's log dir needs a stopped broker. The step also says if it only creates missing indexes, and if startup would
-// do the same. The result lists the phrases that the step has.
+// A rebuild in a broker's log dir needs a stopped broker, unlike one in a copy or to another directory. The advice also says if it only
+// creates missing indexes, and if startup would do the same. The result lists which of the phrases in the last line it has.
 func TestWhatTheStepForIndexesAdds(t *testing.T) {
 	noTxnIndex := Remove("0.txnindex")
 	Rows{
 		{"an index is wrong", "ab", With{Stopped, wrongIndex("t-0", 0)}, "stop the broker"},
 		{"the .index is missing", "ab", With{Stopped, Remove("0.index")}, "stop the broker, create the missing, startup would also"},
-		{"the .timeindex is missing", "ab", With{Stopped, Remove("0.timeindex")}, "stop the broker, create the missing"},
+		{"startup doesn't rebuild a missing .timeindex", "ab", With{Stopped, Remove("0.timeindex")}, "stop the broker, create the missing"},
 		{"a .timeindex for a read-only disk is written elsewhere", "ab", With{Stopped, Remove("0.timeindex"), readOnly}, ""},
 		{"the .index of a copy is missing", "ab", With{Remove("0.index"), copied}, "create the missing"},
 
-		// The .txnindex lacks an aborted transaction. That may be right if the start of a copied log is unknown.
+		// The .txnindex lacks an aborted transaction. If the start offset of a copy is unknown, DeleteRecords may explain it.
 		{"a copy lacks an aborted transaction", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint"), copied}, "DeleteRecords"},
 		{"the leader epochs show where the copy starts", "A-", With{noTxnIndex, copied}, ""},
 		{"the log is a broker's", "A-", With{noTxnIndex, Remove("t-0/leader-epoch-checkpoint", LogStarts), Stopped}, "stop the broker"},
 	}.Check(t, says("stop the broker", "create the missing", "startup would also", "DeleteRecords"))
 }
 
-// A disk with a bad sector may get worse, so the step for it comes before any other. A log is salvaged, and an index is rebuilt. The
-// result is the gist of the step.
+// A disk with a bad sector may get worse, so the advice for it comes before any other. A log is salvaged, and an index is rebuilt. Each
+// row names the file that has the bad sector. The result is the suggested command, or a constant for advice without one.
 func TestTheStepForABadSector(t *testing.T) {
 	for _, row := range []struct{ name, file, want string }{
 		{"in a log", "0.log", "salvage 0/t-0 --out-dir OUT"},
 		{"in an index", "0.index", rebuildInPlace + "0/t-0/0.log"},
 		{"in a snapshot", "2.snapshot", fixReadError},
-		{"in no file", "9.log", ""},
+		{"in no file, because 9.log doesn't exist", "9.log", ""},
 	} {
 		c := Changed(t, "ab|cd", Stopped)
 		s := storetest.WithFailingFile(t, c.Path(row.file), c.Path("."))
@@ -482,7 +486,8 @@ func TestLogsThatHaveLostTheirEndsInACrash(t *testing.T) {
 	})
 }
 
-// A support bundle has only the findings, and no files that could show a crash.
+// LostEnds lists the partitions whose log a crash has cut short. A support bundle has only the findings, and no files that could show a
+// crash (the store is nil), so a torn log isn't blamed on one.
 func TestNoEndIsLostWithoutAStore(t *testing.T) {
 	torn := finding.At(finding.LogTornTail, "t-0/0.log")
 	if got := triage.LostEnds(nil, []*finding.Finding{&torn}); len(got) > 0 {
@@ -506,8 +511,8 @@ func TestUncheckedPartitions(t *testing.T) {
 	})
 }
 
-// The log has a damaged batch, which is an error. --ignore hides the findings with a code, but the run says that it has hidden errors.
-// The result is whether the finding is "shown" or hidden, and "absent" if an ignored code matches no finding.
+// The log has a damaged batch, which is an error. --ignore hides the findings with a code. The result has "shown" if the error is
+// printed, "hidden errors" if the run says that it has hidden one, and "absent" if an ignored code matches no finding.
 func TestWhatTheRulesHide(t *testing.T) {
 	for _, row := range []struct {
 		name  string
@@ -526,7 +531,8 @@ func TestWhatTheRulesHide(t *testing.T) {
 	}
 }
 
-// A table only counts the findings, so showing them comes before showing the hidden ones.
+// --only or --ignore has hidden an error, and --format table only counts the other findings. If the table counts any faults, the advice
+// is to show those first. Otherwise it is to show the hidden error.
 func TestTheStepAfterATable(t *testing.T) {
 	for hasFaults, want := range map[bool]string{true: "without --format table", false: "without --only and --ignore"} {
 		if step := (triage.Tally{HiddenErrors: 1}).AfterTable(hasFaults); !strings.Contains(step.Instruction, want) {
@@ -535,7 +541,8 @@ func TestTheStepAfterATable(t *testing.T) {
 	}
 }
 
-// The copy has an index without its log, which fails a run as unchecked unless the user ignores that finding.
+// A copied partition has 7.index without its log. That is only the warning file-orphan, but it fails the run, because the missing log
+// couldn't be checked. With --ignore file-orphan the run passes, and with another code it still fails.
 func TestIgnoringAnOrphanAcceptsTheMissingLog(t *testing.T) {
 	for code, fails := range map[finding.Code]bool{finding.FileOrphan: false, finding.LogGarbage: true} {
 		c := Changed(t, "|a", Write("7.index", ""), copied)
@@ -552,8 +559,8 @@ func at(c *Cluster, code finding.Code, severity finding.Severity, file string) *
 	return &f
 }
 
-// A dump advises about damage as a check does. It only gives its own hint, here "read the rest", if there is no damage and the run
-// hasn't failed. The result is the gist of the step.
+// A dump advises about damage as a check does. It only gives its own hint, here "read the rest", if there is no damage and the run hasn't
+// failed. The result is the suggested command, or "" for none.
 func TestTheStepAfterADump(t *testing.T) {
 	c := Changed(t, "ab", Stopped)
 	damage := []*finding.Finding{at(c, finding.BatchCRCMismatch, finding.Error, "0.log")}
@@ -572,8 +579,8 @@ func TestTheStepAfterADump(t *testing.T) {
 	}
 }
 
-// The copy lacks a log. A dump is no check, so it only advises about that if nothing else explains why it fails. The result is the
-// gist of the step.
+// A copied partition has the indexes of segment 2, but not its log. A dump is no check, so it only advises putting the log back if it
+// fails, and has printed no error that explains why.
 func TestWhenADumpAdvisesAboutAMissingLog(t *testing.T) {
 	c := Changed(t, "ab|c", Remove("2.log"), copied)
 	c.Options.Scope = store.Scope{Logs: true, Selects: true}
@@ -591,8 +598,8 @@ func TestWhenADumpAdvisesAboutAMissingLog(t *testing.T) {
 	}
 }
 
-// After the replay of an internal topic, damage leads to status, which gets each partition once, or else the archive. The result is
-// the gist of the step.
+// A command has read an internal topic, such as __consumer_offsets, and has these findings. For damage, it suggests status --full with
+// each damaged partition once, or with the archive that has it. The result is that command, or "" for none.
 func TestTheStepAfterAReplay(t *testing.T) {
 	c := Changed(t, "ab")
 	damage := at(c, finding.BatchCRCMismatch, finding.Error, "0.log")
@@ -613,8 +620,8 @@ func TestTheStepAfterAReplay(t *testing.T) {
 	}
 }
 
-// Each row has one finding with a step of its own, and the result is the gist of that step. The findings are made by hand, because the
-// situations that cause them take large logs or remote storage.
+// Each row has one finding with a next step of its own. The result is the suggested command, or a constant for advice without one, or ""
+// for no step. The findings are made by hand, because the situations that cause them take large logs or remote storage.
 func TestTheStepForSingleFindings(t *testing.T) {
 	const remote = "../store/t-0-BwAAAAAAAAAAAAAAAAAAAA/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA"
 	uploaded := With{Copy("0.log", remote+".log"), Copy("0.index", remote+".index"), Given(filepath.Dir(remote))}
@@ -629,27 +636,28 @@ func TestTheStepForSingleFindings(t *testing.T) {
 		detail   finding.Detail
 		want     string
 	}{
-		// A few notes have a step, unless the baseline has them or the step is impossible.
+		// A few notes have a step, unless the user has accepted them with --baseline (known), or the step is impossible.
 		{"timestamps in seconds", nil, finding.TimestampUnit, finding.Info, "0.log", finding.Detail{}, sendMilliseconds},
 		{"the baseline has those timestamps", nil, finding.TimestampUnit, finding.Info, "0.log", known, ""},
 		{"the baseline has a sparse index", nil, finding.IndexSparse, finding.Info, "0.index", known, ""},
 		{"a sparse index is read-only", With{readOnly}, finding.IndexSparse, finding.Info, "0.index", finding.Detail{}, ""},
 
-		// A rebuild would hide that a batch may have wrong offsets, but a wrong .txnindex shows aborted records.
+		// If an index disagrees with a batch, the batch may have the wrong offset, which a rebuild would hide. So the step is to
+		// compare with another replica. But a wrong .txnindex can't wait, because it shows aborted records to consumers.
 		{"an entry may show a moved batch", nil, finding.IndexOffsetMismatch, finding.Error, "0.index", movedBatch, "compare 0/t-0 OTHER-DIR"},
 		{"a .txnindex must be rebuilt anyway", With{Stopped}, finding.TxnIndexMismatch, finding.Error, "0.txnindex", movedBatch, rebuildInPlace + "0/t-0"},
 
 		// A warning only leads to status if a broker loads the files.
 		{"a warning puts records at risk", nil, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "status 0"},
 		{"the same warning in a copy", With{copied}, finding.SegmentsTruncated, finding.Warning, "0.log", atRisk, "explain segments-truncated"},
-		{"a copy has an orphan", With{copied}, finding.FileOrphan, finding.Warning, "0.index", finding.Detail{}, putLogsBack},
+		{"a copy has an index without its log", With{copied}, finding.FileOrphan, finding.Warning, "0.index", finding.Detail{}, putLogsBack},
 
 		// A log dir inside another one wasn't checked.
 		{"a log dir is in a log dir", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.IOError, finding.Error, "inner", finding.Detail{}, "sanity-check 0/inner"},
 		{"the inner log dir has an unknown format", With{On("0/inner", Mkdir("."), Meta("version=0"), Has("u-0", ""))}, finding.Unsupported, finding.Error, "inner", finding.Detail{}, "explain unsupported"},
 
 		// kafsck changes nothing in a folder of remote segments.
-		{"a remote index", uploaded, finding.IndexSize, finding.Error, remote + ".index", finding.Detail{}, "rebuild-index --only-damaged --out-dir OUT store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
+		{"a remote index is rebuilt elsewhere", uploaded, finding.IndexSize, finding.Error, remote + ".index", finding.Detail{}, "rebuild-index --only-damaged --out-dir OUT store/t-0-BwAAAAAAAAAAAAAAAAAAAA"},
 		{"a remote log", uploaded, finding.BatchCRCMismatch, finding.Error, remote + ".log", finding.Detail{}, downloadSegmentAgain},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -2,8 +2,9 @@ package triage
 
 import "testing"
 
-// A fault of the disk or of a log comes first. Otherwise the follow-up brings the needed files to where a broker reads them, and then
-// checks them.
+// Each row has the facts of a finished rebuild-index, and the kind of next step that it suggests. A fault of the disk or of a log comes
+// first. Otherwise the step gets the needed files to where a broker reads them (WriteFiles is another run that writes them), and then
+// checks them. A run without InPlace or ToOutDir is a dry run.
 func TestTheNextStepAfterARebuild(t *testing.T) {
 	for name, c := range map[string]struct {
 		run  RebuildRun
@@ -11,22 +12,22 @@ func TestTheNextStepAfterARebuild(t *testing.T) {
 	}{
 		"nothing is damaged":               {RebuildRun{InPlace: true}, NoFollowUp},
 		"a dry run has found damage":       {RebuildRun{Needed: true, Sparse: true}, WriteFiles},
-		"the same on a read-only disk":     {RebuildRun{Needed: true, ReadOnly: true}, WriteFiles},
-		"the same in an archive":           {RebuildRun{Needed: true, Archived: true}, UseOriginals},
+		"a dry run on a read-only disk":    {RebuildRun{Needed: true, ReadOnly: true}, WriteFiles},
+		"a dry run in an archive":          {RebuildRun{Needed: true, Archived: true}, UseOriginals},
 		"the files were replaced":          {RebuildRun{Needed: true, InPlace: true, Written: true}, CheckAgain},
 		"the files were written elsewhere": {RebuildRun{Needed: true, ToOutDir: true, Written: true}, WriteFiles},
 		"the originals are read-only":      {RebuildRun{Needed: true, ToOutDir: true, Written: true, ReadOnly: true}, WriteFiles},
 		"the release is too old":           {RebuildRun{Failed: true, LogDamaged: true, TooNew: true}, UpgradeKafka},
 		"a log is missing":                 {RebuildRun{Failed: true, LeftOut: true}, ExamineLeftOut},
-		"the same with --in-place":         {RebuildRun{InPlace: true, Written: true, Failed: true, LeftOut: true}, ExamineLeftOut},
+		"--in-place has skipped a log":     {RebuildRun{InPlace: true, Written: true, Failed: true, LeftOut: true}, ExamineLeftOut},
 		"a log is damaged":                 {RebuildRun{Failed: true, LogDamaged: true}, ExamineLog},
-		"a read-only disk refuses them":    {RebuildRun{Failed: true, InPlace: true, Refused: true, ReadOnly: true}, WriteFiles},
+		"--in-place on a read-only disk":   {RebuildRun{Failed: true, InPlace: true, Refused: true, ReadOnly: true}, WriteFiles},
 		"a refusal for another reason":     {RebuildRun{Failed: true, InPlace: true, Refused: true, Needed: true}, NoFollowUp},
 		"a refusal in --out-dir":           {RebuildRun{Failed: true, ToOutDir: true, Refused: true, ReadOnly: true}, NoFollowUp},
 		"an index doesn't fit":             {RebuildRun{Failed: true, Refused: true, TooLarge: true}, MakeRoom},
 		"--out-dir has the files already":  {RebuildRun{Failed: true, ToOutDir: true, Refused: true, OutDirUsed: true}, OtherOutDir},
-		"only a crash":                     {RebuildRun{Crashed: true}, CheckStartup},
-		"a crash and an older index":       {RebuildRun{Crashed: true, Needed: true}, WriteFiles},
+		"startup rebuilds all bad indexes": {RebuildRun{Crashed: true}, CheckStartup},
+		"startup leaves a bad index":       {RebuildRun{Crashed: true, Needed: true}, WriteFiles},
 		"a bad sector":                     {RebuildRun{DiskFails: true, Failed: true, LogDamaged: true}, LeaveFailingDisk},
 		"a bad sector in a replaced file":  {RebuildRun{DiskFails: true, InPlace: true, Written: true}, CheckAgain},
 		"a dry run on remote segments":     {RebuildRun{Needed: true, Remote: true}, WriteForUpload},

@@ -86,6 +86,8 @@ func describeUse(use BaselineUse) string {
 	return strings.TrimSpace(strings.Join(append(words, use.FoundAs), " "))
 }
 
+// A finding from --baseline can only be reported as gone if its file is below one of the run's paths. The path "." covers relative paths,
+// but none that leaves the working directory, and no absolute one.
 func TestWhatTheWorkingDirectoryReaches(t *testing.T) {
 	run := extentOfRun{paths: []string{"."}}
 	for file, want := range map[string]bool{"a-0/0.log": true, "../a-0/0.log": false, "/a-0/0.log": false} {

@@ -38,12 +38,13 @@ func rescue(findings func(*Cluster) []*finding.Finding) func(*Cluster) string {
 	}
 }
 
-// Stopping a broker destroys the deleted logs that it has open, so they need a rescue even without a finding. For example, the loss of
-// the oldest segments looks like retention. See rescue for the result.
+// A running broker may hold the last copy of a deleted .log open, so the next step is to save it before the broker stops ("start the
+// rescue"). That needs no finding, because the loss of the oldest segments looks like retention. The advice adds "on purpose" if an
+// operator may have made room, and "whatever wrote" if a .gz has replaced the log. "" means that nothing needs saving.
 func TestDeletedLogsWithoutAFinding(t *testing.T) {
 	Rows{
 		{"no log is deleted", "ab|cd|e", With{hasLogsOpen}, ""},
-		{"the broker has a deleted log open", "ab|cd|e", deleted, "start the rescue"},
+		{"the broker has the deleted 2.log open", "ab|cd|e", deleted, "start the rescue"},
 		{"the deleted log is the oldest one", "ab|cd|e", With{hasLogsOpen, Remove("0.log")}, "start the rescue, on purpose"},
 		{"a program has compressed the deleted log", "ab|cd|e", With{deleted, Write("2.log.gz", "x")}, "start the rescue, whatever wrote"},
 		{"the compressed file is of another log", "ab|cd|e", With{deleted, Write("0.log.gz", "x")}, "start the rescue"},
@@ -61,8 +62,9 @@ func TestDeletedLogsWithoutAFinding(t *testing.T) {
 	}.Check(t, rescue(func(*Cluster) []*finding.Finding { return nil }))
 }
 
-// A finding says that the offsets 2 and 3 are missing. That calls for a rescue if a running broker has their deleted log open, or if
-// kafsck can't rule that out. See rescue for the result.
+// A finding says that the offsets 2 and 3 are missing. If a running broker has their deleted log open, the next step is to save it before
+// the broker stops ("start the rescue"). If kafsck can't see the open files, as in an archive of a running broker (Packed), it advises
+// the same for a segment that "seems to be gone". The result lists such phrases (see rescue), or is "" for no such step.
 func TestDeletedLogsWithALoss(t *testing.T) {
 	loss := func(severity finding.Severity, file string, position int64) func(*Cluster) []*finding.Finding {
 		return func(c *Cluster) []*finding.Finding {
@@ -76,7 +78,7 @@ func TestDeletedLogsWithALoss(t *testing.T) {
 	}
 	Rows{
 		// The finding says that 2.log doesn't exist.
-		{"the broker has the log open", "ab|cd|e", With{Has("u-0", "a"), deleted, Given("u-0")}, "start the rescue"},
+		{"the broker has the log open, although only u-0 was named", "ab|cd|e", With{Has("u-0", "a"), deleted, Given("u-0")}, "start the rescue"},
 		{"the broker is stopped", "ab|cd|e", With{Remove("2.log")}, ""},
 		{"the running broker doesn't have the log open", "ab|cd|e", With{Remove("2.log"), hasLogsOpen}, ""},
 		{"the system doesn't show what the broker has open", "ab|cd|e", With{Remove("2.log"), Running}, "start the rescue, seems to be gone"},
@@ -91,9 +93,9 @@ func TestDeletedLogsWithALoss(t *testing.T) {
 	Rows{{"the loss in an archive is only possible", "ab|cd|e", With{Remove("2.log"), Packed()}, "check its own files"}}.Check(t, rescue(loss(finding.Warning, "2.log", -1)))
 	Rows{{"the loss is only a note", "ab|cd|e", With{Remove("2.log"), Packed()}, ""}}.Check(t, rescue(loss(finding.Info, "2.log", -1)))
 	Rows{
-		// The finding says that 0.log ends too early.
+		// The finding says that 0.log ends too early. A deleted log only counts if its base offset is 2 or 3.
 		{"an archive has a cut log, but lacks none", "ab..|e", With{Packed()}, ""},
-		{"a log for the range exists", "ab|cd|e", With{Packed()}, ""},
+		{"no log of the missing offsets is deleted", "ab|cd|e", With{Packed()}, ""},
 		{"a running broker has the cut log open", "ab..|e", With{hasLogsOpen}, ""},
 		{"the broker may have a deleted original open instead", "ab..|e", With{Running}, "start the rescue, seems to be gone"},
 		{"the range begins with a deleted log", "ab|cd|e", With{Remove("2.log"), Packed()}, "start the rescue, seems to be gone"},
@@ -103,20 +105,22 @@ func TestDeletedLogsWithALoss(t *testing.T) {
 	}.Check(t, rescue(loss(finding.Error, "0.log", batchSize)))
 }
 
-// The system doesn't show what the broker has open, so any new finding that suggests a deleted log calls for a rescue. The result is
-// "" for any other step.
+// A running broker may hold the last copy of a deleted .log open. Here kafsck can't see its open files, so any finding that suggests a
+// deleted log leads to the advice to save it before the broker stops ("start the rescue"). The result is "" for any other advice. The log
+// is "ab|cd", and the findings are made by hand.
 func TestWhichFindingsCallForARescue(t *testing.T) {
 	reportedRows{
 		{"a missing log", With{Running, Remove("0.log")}, reports{fault(finding.RecordsMissing, "0.log")}, "start the rescue"},
-		{"the baseline has that loss", With{Running, Remove("0.log")}, reports{fault(finding.RecordsMissing, "0.log").with(finding.Detail{Baseline: true})}, ""},
+		{"the user has accepted that loss with --baseline", With{Running, Remove("0.log")}, reports{fault(finding.RecordsMissing, "0.log").with(finding.Detail{Baseline: true})}, ""},
 		{"the newest indexes have no log", With{Running, Remove("2.log")}, reports{warning(finding.FileOrphan, "2.index")}, "start the rescue"},
 		{"older indexes can outlive their log", With{Running, Remove("0.log")}, reports{warning(finding.FileOrphan, "0.index")}, ""},
 		{"an emptied log in an archive wasn't deleted", With{Empty("0.log"), Packed()}, reports{fault(finding.RecordsMissing, "../packed.tar/0/t-0/0.log").atByte(0)}, ""},
 	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "start the rescue") })
 }
 
-// The finding says that 0.log ends too early. That calls for a rescue if the file is a copy that somebody has put back, while the
-// broker writes to the deleted original. The caller names no log dir whose broker should be examined.
+// A finding says that 0.log ends too early. Somebody may have deleted it and put an older copy back, while the broker writes to the
+// deleted original. That original must be saved before the broker stops ("start the rescue"). ForDeletedLog gets no log dirs, so that
+// only this finding can lead to the advice.
 func TestALogThatMayHaveBeenPutBack(t *testing.T) {
 	putBack := With{Copy("0.log", "../x"), Rename("../x", "0.log"), Cut(1)}
 	Rows{
@@ -128,8 +132,9 @@ func TestALogThatMayHaveBeenPutBack(t *testing.T) {
 	})
 }
 
-// A copy that cp -al has made shares .lock with the log dir, so it seems to have a running broker too. If only the copy lacks a log,
-// the step is a new copy "without hard links". A rescue must name the broker's own log dir.
+// A copy that cp -al has made shares .lock with the log dir, so it seems to have a running broker too. Here it lacks 0.log. If the broker
+// still has that file, the advice is a new copy "without hard links". Otherwise it is to save the deleted log that the broker has open
+// ("start the rescue"), with a command that names the broker's log dir and not the copy.
 func TestTheStepForAHardLinkedCopy(t *testing.T) {
 	linked := Do(func(c *Cluster) {
 		c.Apply(Copy(".", "../copy"), Remove("../copy/.lock", "../copy/t-0/0.log"), Given("../copy"))
@@ -138,7 +143,7 @@ func TestTheStepForAHardLinkedCopy(t *testing.T) {
 	lost := reports{fault(finding.RecordsMissing, "../copy/t-0/0.log")}
 	reportedRows{
 		{"only the copy lacks a log", With{linked, hasLogsOpen}, lost, "without hard links"},
-		{"the broker's own log dir needs a rescue", With{linked, hasLogsOpen, Remove("0.log")}, lost, "start the rescue"},
+		{"the broker's own log is deleted too", With{linked, hasLogsOpen, Remove("0.log")}, lost, "start the rescue"},
 	}.check(t, func(c *Cluster, step advice.Step) string {
 		if strings.Contains(step.Line(), c.Path("../copy")) {
 			c.Errorf("the command names the copy: %s", step.Line())
@@ -147,14 +152,14 @@ func TestTheStepForAHardLinkedCopy(t *testing.T) {
 	})
 }
 
-// If the next step is a rescue, the loss of the deleted log moves to the front of the faults, or the first loss if that log is
-// unknown. The list has a damaged batch in t-0, a loss in u-0 and a loss in t-0. The result is the file of the fault that ends up
-// first.
+// A deleted log that a running broker has open must be saved at once, so its loss is listed first. If kafsck can't see which log that is,
+// the first loss of any partition is. The list has a damaged batch in t-0/0.log, a loss in u-0/0.log and a loss in t-0/2.log. The result
+// is the file of the fault that ends up first.
 func TestWhichFaultComesFirstBesideADeletedLog(t *testing.T) {
 	Rows{
 		{"the broker has the deleted log of t-0 open", "ab|cd|e", deleted, "0/t-0/2.log"},
 		{"the system doesn't show which log is deleted", "ab|cd|e", With{Running, Remove("2.log")}, "0/u-0/0.log"},
-		{"the broker is stopped", "ab|cd|e", With{Remove("2.log")}, "0/t-0/0.log"},
+		{"the broker is stopped, so the order stays", "ab|cd|e", With{Remove("2.log")}, "0/t-0/0.log"},
 	}.Check(t, func(c *Cluster) string {
 		var list []faults.Fault
 		for _, f := range findingsOf(c, reports{fault(finding.BatchCRCMismatch, "0.log"), fault(finding.RecordsMissing, "u-0/0.log"), fault(finding.RecordsMissing, "2.log")}) {
@@ -166,8 +171,8 @@ func TestWhichFaultComesFirstBesideADeletedLog(t *testing.T) {
 	})
 }
 
-// A command that needs a stopped broker first suggests a rescue of its deleted logs. The result has the partitions with such logs, and
-// whether there is a step.
+// Stopping a broker destroys the deleted logs that it has open, so a command that needs a stopped broker first advises saving them. The
+// result has the partitions with such logs, and whether there is that advice.
 func TestBeforeStoppingABroker(t *testing.T) {
 	Rows{
 		{"the broker has a deleted log open", "ab|cd|e", deleted, "[t-0] true"},

@@ -80,7 +80,9 @@ func TestTheTableCoversAllFaultsAndPlaces(t *testing.T) {
 	}
 }
 
-// Git converts all files of a folder, so any other error may come with the finding that shows the cause.
+// Git's conversion of line endings damages all files of a folder. So whichever other error comes with log-text-converted, the advice is
+// to stop the conversion ("* -text" in .gitattributes), and has no command. Only its last alternative is a repair: salvage --heal for a
+// copy, and kafsck repair for a broker's partition.
 func TestConvertedLineEndingsAlwaysLeadToGit(t *testing.T) {
 	c := drawn.New(t, "a|b")
 	copied := filepath.Join(t.TempDir(), "t-0")

@@ -11,6 +11,8 @@ import (
 	"github.com/kafsck/kafsck/internal/segments/triage"
 )
 
+// --baseline takes the saved findings of earlier runs, which then no longer fail a check. Here one finding is in a file and another on
+// stdin ("-"), and both must be known. Without any file, there is no baseline and no error.
 func TestABaselineHasTheFindingsOfAllItsFiles(t *testing.T) {
 	c := Changed(t, "a|b")
 	all := findingsOf(c, reports{fault(finding.LogGarbage, "0.log"), fault(finding.LogGarbage, "1.log")})
@@ -26,8 +28,8 @@ func TestABaselineHasTheFindingsOfAllItsFiles(t *testing.T) {
 	}
 }
 
-// The baseline has one finding, but the log dir is intact now. An error or a warning is then reported as gone, unless it only said
-// that a file wasn't checked. The result lists the file and the code of what is gone.
+// The saved output of an earlier run (--baseline) has one finding, but the log dir is intact now. An error or a warning is then reported
+// as gone, unless it only said that a file wasn't checked. The result lists the file and the code of what is gone.
 func TestWhichKnownFindingsAreReportedAsGone(t *testing.T) {
 	damage := fault(finding.BatchCRCMismatch, "0.log")
 	for _, row := range []struct {

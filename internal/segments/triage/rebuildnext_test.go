@@ -38,8 +38,9 @@ func afterRebuild(o rebuild.Options) func(*Cluster) string {
 	return func(c *Cluster) string { return gist(c, stepAfterRebuild(c, o)) }
 }
 
-// A dry run of rebuild-index suggests the command that writes the needed files, unless a rebuild isn't the remedy. The result is the
-// gist of the step. It lacks flags such as --topic, because the caller supplies those.
+// A dry run of rebuild-index suggests the command that writes the needed files, unless a rebuild isn't the remedy. The result is that
+// command, a constant for advice without one, or "" for no step. It lacks the user's own flags, such as --topic, because this test
+// doesn't pass them on as the real command does.
 func TestTheStepAfterADryRun(t *testing.T) {
 	wrong := With{Stopped, wrongIndex("t-0", 0)}
 	Rows{
@@ -73,8 +74,9 @@ func TestTheStepAfterADryRun(t *testing.T) {
 	}.Check(t, afterRebuild(rebuild.Options{Snapshots: true, OnlyDamaged: true}))
 }
 
-// After a rebuild in place, the step checks the result: status for a broker's whole log dir, and sanity-check if there are only
-// copies. After --out-dir, the originals still need the rebuild. The result is the gist of the step.
+// After a rebuild in place, the step checks the result: status for a broker's whole log dir, and sanity-check if there are only copies.
+// After --out-dir, the originals still need the rebuild. The result is the suggested command, and each row's name says where the indexes
+// were written.
 func TestTheStepAfterWritingIndexes(t *testing.T) {
 	wrong := With{Stopped, wrongIndex("t-0", 0)}
 	second := With{Has("u-0", "ab"), wrongIndex("u-0", 0)}
@@ -124,8 +126,8 @@ func TestWhatTheStepAfterARebuildSays(t *testing.T) {
 	}.Check(t, phrases(rebuild.Options{}))
 }
 
-// A needed file is only advisable if its fault doesn't fail a check. The result is the number of needed files, and then the number of
-// advisable ones.
+// rebuild-index counts the files that need a rebuild. Those whose fault is only a warning, and so doesn't fail a check, also count as
+// advisable. The result has both numbers: "1 0" is one needed file, which is more than advisable.
 func TestWhichNeededFilesAreOnlyAdvisable(t *testing.T) {
 	Rows{
 		{"an index is wrong", "ab", With{Stopped, wrongIndex("t-0", 0)}, "1 0"},
@@ -137,7 +139,7 @@ func TestWhichNeededFilesAreOnlyAdvisable(t *testing.T) {
 }
 
 // rebuild-index skips an index without its log, and doesn't find out whether records are lost. So it suggests status, or restoring a
-// renamed log. The result is the gist of the step.
+// renamed log. The result is that command or advice, or "" for none.
 func TestTheStepForWhatARebuildHasLeftOut(t *testing.T) {
 	Rows{
 		{"a broker's log is missing", "ab|c", With{Stopped, Remove("2.log")}, "status 0/t-0"},
@@ -150,7 +152,8 @@ func TestTheStepForWhatARebuildHasLeftOut(t *testing.T) {
 	})
 }
 
-// Not all damage that stops a rebuild comes with a finding. The step is then a full check of the log's partition.
+// A rebuild has refused a damaged log, but has no finding that says what is wrong. It then suggests a full check of the log's partition:
+// status for a broker's log, and sanity-check for a segment from remote storage, whose name has a UUID.
 func TestTheStepForADamagedLogWithoutAFinding(t *testing.T) {
 	c := Changed(t, "ab", Stopped)
 	for log, want := range map[string]string{
@@ -166,7 +169,8 @@ func TestTheStepForADamagedLogWithoutAFinding(t *testing.T) {
 	}
 }
 
-// kafsck unpacks an archive elsewhere, so it doesn't matter whether the archive's own disk is writable.
+// The input of a rebuild is on a read-only disk. For plain files, the run is ReadOnly, which leads to the advice to use --out-dir. For an
+// archive, it is only Archived, because kafsck never changes one, whether or not its disk is writable.
 func TestAnArchiveOnAReadOnlyDiskCountsAsAnArchive(t *testing.T) {
 	after := runRebuild(Changed(t, "ab", Stopped, readOnly), rebuild.Options{})
 	for _, fromArchive := range []bool{false, true} {

@@ -159,8 +159,9 @@ func TestHowAnOldFileIsCounted(t *testing.T) {
 	}
 }
 
-// The totals remember whether any log has lost its end in a crash, had that end zeroed, was only indexed up to damage, or is too new.
-// An intact segment follows that of each row, and must not reset these facts.
+// Each row is the result (Plan) of rebuilding one segment. The run's totals remember whether any log has lost its end in a crash, had
+// that end zeroed, was only indexed up to damage (cutShort), or has a format that is too new. The test then adds an intact segment, which
+// must not reset these facts.
 func TestWhatTheTotalsRememberOfALog(t *testing.T) {
 	zeros := &finding.Finding{Severity: finding.Warning, Detail: finding.Detail{MayHideBatches: true}}
 	type facts struct{ lostEnds, zeroedEnds, cutShort, tooNew bool }
@@ -184,35 +185,37 @@ func TestWhatTheTotalsRememberOfALog(t *testing.T) {
 	}
 }
 
-// Each row is a separate statement about the totals, followed by whether it is true.
+// totalsOf sums up a run of rebuild-index from its options and the result (Plan) of each segment. Each row asks one question about such a
+// run, and ends with the right answer.
 func TestWhatTheTotalsConclude(t *testing.T) {
 	const remote = "t-0/00000000000000000000-CQAAAAAAAAAAAAAAAAAAAA.log"
 	zeros := &finding.Finding{Code: finding.LogZeroTail, Severity: finding.Warning, Detail: finding.Detail{MayHideBatches: true}}
 	badSector := rebuild.Plan{Files: []rebuild.Index{{Unreadable: true}}, Err: &fs.PathError{Err: syscall.EIO}}
 	dryRun, inPlace := rebuild.Options{}, rebuild.Options{InPlace: true}
 	for name, c := range map[string]struct{ got, want bool }{
-		// OnlyRemote and OnlySnapshots hold if the run has nothing else.
+		// OnlyRemote holds if all segments are from remote storage, and OnlySnapshots if no kind of index is rebuilt too.
 		"OnlyRemote with a remote segment": {totalsOf(dryRun, rebuild.Plan{Log: remote}).OnlyRemote(), true},
 		"OnlyRemote with a local one too":  {totalsOf(dryRun, rebuild.Plan{Log: remote}, rebuild.Plan{}).OnlyRemote(), false},
 		"OnlySnapshots without Kinds":      {totalsOf(rebuild.Options{Snapshots: true}).OnlySnapshots(), true},
 		"OnlySnapshots with Kinds":         {totalsOf(rebuild.Options{Snapshots: true, Kinds: []indexfile.Kind{indexfile.Offset}}).OnlySnapshots(), false},
 
-		// An error refuses a segment, except if a dry run only fails to read the old index.
+		// After an error, a segment is "refused" and gets no new indexes, except if a dry run only fails to read the old index.
 		"a bad sector refuses a dry run":       {totalsOf(dryRun).IsRefused(&badSector), false},
 		"a bad sector refuses a run in place":  {totalsOf(inPlace).IsRefused(&badSector), true},
 		"another error refuses a dry run":      {totalsOf(dryRun).IsRefused(&rebuild.Plan{Files: badSector.Files, Err: fs.ErrPermission}), true},
 		"a log's bad sector refuses a dry run": {totalsOf(dryRun).IsRefused(&rebuild.Plan{Err: badSector.Err}), true},
 
-		// OutDirUsed needs both an output directory and a file that exists.
+		// OutDirUsed means that --out-dir already had a file, so it needs both that flag and fs.ErrExist.
 		"OutDirUsed after another error": {totalsOf(rebuild.Options{OutDir: "out"}, rebuild.Plan{Err: fs.ErrPermission}).Segments.OutDirUsed, false},
 		"OutDirUsed without an OutDir":   {totalsOf(inPlace, rebuild.Plan{Err: fs.ErrExist}).Segments.OutDirUsed, false},
 
-		// What a plan shows about its log.
+		// Damaged bytes without a Damage show that a broker's recovery accepts them, unless --only-damaged has left the segment
+		// alone (Spared). An end that a crash has cut off isn't listed as a fault of the log.
 		"recovery accepts damage":           {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros}), true},
 		"recovery accepts a spared segment": {RecoveryAcceptsDamage(&rebuild.Plan{DamagedBytes: zeros, Spared: true}), false},
 		"a lost end is a fault of the log":  {totalsOf(dryRun).FaultsOfLog(&rebuild.Plan{Lost: []finding.Finding{{}}, LostEnd: true}) != nil, false},
 
-		// How files are counted.
+		// Verify checks written indexes against their log, but no snapshots. SparseIn lists a partition only once.
 		"a written index is verified":    {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x"}), true},
 		"a written snapshot is verified": {totalsOf(rebuild.Options{Verify: true}).IsVerified(&rebuild.Index{Written: "x", Snapshot: true}), false},
 		"two sparse files count once":    {len(totalsOf(dryRun, rebuild.Plan{Files: []rebuild.Index{{Sparse: true}, {Sparse: true}}}).Files.SparseIn) == 1, true},
@@ -223,17 +226,18 @@ func TestWhatTheTotalsConclude(t *testing.T) {
 	}
 }
 
-// A run only doubts the ends if a crash may have zeroed the last batches of a log, and there is neither damage nor a failure.
+// After a crash, zeros at the end of a log may have replaced batches, which makes the outcome of a rebuild Incomplete. OnlyDoubtsEnds
+// says that nothing worse has happened, so that the next step doesn't treat the run as failed.
 func TestWhenARunOnlyDoubtsTheEnds(t *testing.T) {
 	zeroed := LogTotals{ZeroedEnds: true}
 	for _, c := range []struct {
 		totals RebuildTotals
 		want   bool
 	}{
-		{RebuildTotals{Logs: zeroed, Outcome: outcome.Incomplete}, true},
-		{RebuildTotals{Logs: zeroed, Outcome: outcome.Damage}, false},
-		{RebuildTotals{Logs: zeroed, Outcome: outcome.Incomplete, Failures: 1}, false},
-		{RebuildTotals{Outcome: outcome.Incomplete}, false},
+		{RebuildTotals{Logs: zeroed, Outcome: outcome.Incomplete}, true},               // only the zeros
+		{RebuildTotals{Logs: zeroed, Outcome: outcome.Damage}, false},                  // damage too
+		{RebuildTotals{Logs: zeroed, Outcome: outcome.Incomplete, Failures: 1}, false}, // a failure too
+		{RebuildTotals{Outcome: outcome.Incomplete}, false},                            // incomplete for another reason
 	} {
 		if got := c.totals.OnlyDoubtsEnds(); got != c.want {
 			t.Errorf("%+v: got %t", c.totals, got)

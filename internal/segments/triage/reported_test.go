@@ -76,7 +76,8 @@ func (rows reportedRows) check(t *testing.T, ask func(*Cluster, advice.Step) str
 // journal makes the log dir that of Graylog.
 var journal = With{Copied, Write(".lock", ""), RecoveryPoint(None), Rename("t-0", "messagejournal-0")}
 
-// A copy only gets a command that can fix its fault, and otherwise kafsck explain. The result is the gist of the step.
+// For a partition outside any log dir (a copy), kafsck only suggests a command that can fix the fault, and otherwise kafsck explain. The
+// result is that command. The log is "ab|cd", and the findings are made by hand.
 func TestTheStepForFindingsOfACopy(t *testing.T) {
 	metadata := With{Rename("t-0", MetadataDir), Copied, Given(MetadataDir)}
 	nameless := With{Rename("t-0", "../saved"), Given("../saved")}
@@ -111,8 +112,8 @@ func TestTheStepForFindingsOfACopy(t *testing.T) {
 	}.check(t, gist)
 }
 
-// Salvage gets the partition of a damaged segment, but a file without a segment's name by itself. It needs another replica (--from) if
-// all logs are empty, and --heal if the only log has no intact batch. The result is the suggested command.
+// For a damaged copy of "ab|cd", the suggested salvage gets the partition, or the file alone if it isn't named like a segment. It needs
+// another replica (--from) if all logs are empty, and --heal if the only log has no intact batch. The result is that command.
 func TestWhatSalvageGetsOfACopy(t *testing.T) {
 	damaged := func(file string) reports { return reports{fault(finding.BatchCRCMismatch, file).atByte(batchSize)} }
 	lost := reports{fault(finding.RecordsMissing, "0.log").atByte(0)}
@@ -129,8 +130,8 @@ func TestWhatSalvageGetsOfACopy(t *testing.T) {
 	}.check(t, gist)
 }
 
-// Most steps need a partition. Outside one, only damaged bytes in a log are salvaged, and any other finding leads to kafsck explain.
-// The result is the gist of the step.
+// Most steps need a partition. Outside one, only damaged bytes in a log are salvaged, and any other finding leads to kafsck explain. The
+// result is the suggested command.
 func TestTheStepForAFileOutsideAnyPartition(t *testing.T) {
 	const log, index = "../loose/a.log", "../loose/b.index"
 	files := With{loose("a.log"), Write(index, "")}
@@ -144,8 +145,8 @@ func TestTheStepForAFileOutsideAnyPartition(t *testing.T) {
 	}.check(t, gist)
 }
 
-// If the only fault of a loose log is at its end, the step says so, because the batches before it are intact. The result is that
-// phrase, or "".
+// If the only fault of a .log outside any partition is at its end, the advice says so, because the batches before it are intact. The
+// result is that phrase, or "".
 func TestWhenOnlyTheEndOfALooseLogIsDamaged(t *testing.T) {
 	const log = "../loose/a.log"
 	zeros, batch := fault(finding.LogZeroTail, log).atByte(batchSize), fault(finding.BatchCRCMismatch, log).atByte(batchSize)
@@ -180,17 +181,17 @@ func TestWhenALossComesFromATornCopy(t *testing.T) {
 	}
 }
 
-// An error in a log dir leads to its repair plan, unless startup repairs it or the files can't be read. The result is the gist of the
-// step.
+// For an error in a log dir, kafsck suggests repair. It suggests status if startup fixes the error, and fixing the cause if files can't
+// be read. The result is that command or advice. The log is "ab|cd", and the findings are made by hand.
 func TestTheStepForFindingsOfALogDir(t *testing.T) {
 	chosen := With{Stopped, Has("u-0", "a"), topic("t")}
 	reportedRows{
-		// The repair only keeps --topic if all faults are in that topic.
+		// The user has given --topic t. The repair only keeps that flag if all faults are in that topic.
 		{"a chosen partition is damaged", chosen, reports{fault(finding.BatchCRCMismatch, "0.log")}, "repair --topic t 0"},
 		{"another partition is damaged", chosen, reports{fault(finding.BatchCRCMismatch, "u-0/0.log")}, "repair 0"},
 		{"a checkpoint is damaged", chosen, reports{fault(finding.CheckpointMalformed, HighWatermarks)}, "repair 0"},
 
-		// Only a broker's own startup is left to status.
+		// status only predicts a broker's startup. Graylog keeps its journal in Kafka's format, but starts differently.
 		{"a running Graylog has a repair plan", With{journal, Running}, reports{fault(finding.BatchCRCMismatch, "messagejournal-0/0.log")}, "repair 0"},
 		{"Graylog isn't trusted to recover", With{journal}, reports{fault(finding.SnapshotCRCMismatch, "messagejournal-0/4.snapshot")}, "repair 0"},
 		{"startup deletes the newest snapshot", nil, reports{fault(finding.SnapshotCRCMismatch, "4.snapshot")}, "status 0"},
@@ -202,8 +203,8 @@ func TestTheStepForFindingsOfALogDir(t *testing.T) {
 	}.check(t, gist)
 }
 
-// A broker doesn't load 2.log without its leading zeros. The step renames the file if a finding about a name puts records at risk, and
-// the disk is writable. The result is that phrase, or "" for any other step.
+// shortName takes the leading zeros from the name of 2.log, so that a broker wouldn't load it. The advice is to "rename the segment" if a
+// finding about a name puts records at risk, and the disk is writable. The result is that phrase, or "" for other advice.
 func TestWhenASegmentIsToBeRenamed(t *testing.T) {
 	shortName := Do(func(c *Cluster) { c.Must(os.Rename(c.Path("2.log"), filepath.Join(c.Path("t-0"), "2.log"))) })
 	misnamed := warning(finding.FileName, "0.log")
@@ -217,19 +218,19 @@ func TestWhenASegmentIsToBeRenamed(t *testing.T) {
 	}.check(t, func(_ *Cluster, step advice.Step) string { return Phrases(wording(step), "rename the segment") })
 }
 
-// The rebuild for an error in an index also fixes related warnings. The result is the suggested command, which names the partition if
-// both its logs need new indexes.
+// The log is "ab|cd". The rebuild that is suggested for an error in an index of segment 0 also fixes related warnings. The result is that
+// command. It names 0.log if only that segment is rebuilt, and the partition t-0 if segment 2 is too.
 func TestWhichFindingsARebuildTakesAlong(t *testing.T) {
 	wrong := fault(finding.IndexSize, "0.index")
 	txn := fault(finding.TxnIndexMismatch, "0.txnindex")
 	reportedRows{
-		// Missing and slow indexes come along, unless they are in the baseline or in a copy.
+		// Missing and slow indexes come along, unless the user has accepted them with --baseline, or they are in a copy.
 		{"a wrong index and a missing one", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0"},
 		{"only a missing index", With{Stopped}, reports{warning(finding.IndexMissing, "2.log")}, rebuildInPlace + "0/t-0/2.log"},
 		{"the baseline has the missing index", With{Stopped}, reports{wrong, warning(finding.IndexMissing, "2.log").with(finding.Detail{Baseline: true})}, rebuildInPlace + "0/t-0/0.log"},
 		{"the missing index is in a copy", With{Stopped, Copy("t-0", "../x/u-0")}, reports{wrong, warning(finding.IndexMissing, "../x/u-0/2.log")}, rebuildInPlace + "0/t-0/0.log"},
 		{"an index that makes fetches slow", With{Stopped}, reports{wrong, warning(finding.IndexEntriesMissing, "2.index")}, rebuildInPlace + "0/t-0"},
-		{"an index without its log", With{Stopped, Remove("0.log")}, reports{wrong}, rebuildInPlace + "0/t-0"},
+		{"the wrong index has no log that the command could name", With{Stopped, Remove("0.log")}, reports{wrong}, rebuildInPlace + "0/t-0"},
 
 		// A .txnindex is built from a snapshot, so if both are wrong in a writable partition, the snapshot comes first.
 		{"a misleading snapshot", With{Stopped}, reports{txn, warning(finding.SnapshotMismatch, "2.snapshot")}, "rebuild-index --kinds snapshot --in-place 0/t-0"},
@@ -244,21 +245,22 @@ func TestWhichFindingsARebuildTakesAlong(t *testing.T) {
 	}.check(t, gist)
 }
 
-// The user has named only an index, which points past its log. If the log has lost records, no rebuild brings them back, so the step
-// is a repair. The result is the gist of the step.
+// The user has named only 0.index of "ab|cd", and it points past its log. If the log has lost records, no rebuild brings them back, so
+// kafsck suggests repair instead. The result is the suggested command, or "" for none.
 func TestTheStepForAnIndexThatPointsPastItsLog(t *testing.T) {
 	named := With{Stopped, Given("0.index")}
 	pastLog := fault(finding.IndexBeyondLog, "0.index")
 	reportedRows{
 		{"the log has lost records", With{named, Cut(1)}, reports{pastLog}, "repair 0"},
 		{"the log is complete", named, reports{pastLog}, rebuildInPlace + "0/t-0/0.log"},
-		{"the baseline has the fault", With{named, Cut(1)}, reports{pastLog.with(finding.Detail{Baseline: true})}, ""},
+		{"the user has accepted the fault with --baseline", With{named, Cut(1)}, reports{pastLog.with(finding.Detail{Baseline: true})}, ""},
 		{"the finding is only a note", With{named, Cut(1)}, reports{note(finding.IndexBeyondLog, "0.index")}, ""},
 	}.check(t, gist)
 }
 
-// A step says what startup will do about a fault, and only calls that a repair if no records may be lost by it. It also names the
-// program that uses the files. The result lists the phrases that the step has.
+// The advice says what startup will do about a fault: it "repairs" it, or "cuts off" an end that may have had records. It also names the
+// program that uses the files, which is Graylog for a journal in Kafka's format. The result lists which of the phrases in the last line
+// it has. The log is "ab|cd", and the findings are made by hand.
 func TestWhatAStepSaysAboutStartup(t *testing.T) {
 	unflushed := RecoveryPoint(0)
 	zeros := warning(finding.LogZeroTail, "2.log")
@@ -266,8 +268,8 @@ func TestWhatAStepSaysAboutStartup(t *testing.T) {
 	reportedRows{
 		{"zeros may hide batches", With{unflushed}, reports{zeros.with(finding.Detail{MayHideBatches: true})}, "cuts off"},
 		{"the zeros are unused space", With{unflushed}, reports{zeros}, "repairs"},
-		{"a deleted partition has records", nil, reports{snapshot, warning(finding.PartitionDelete, "t-0")}, "repairs, removes deleted"},
-		{"the deleted partition is only left from a move", nil, reports{snapshot, note(finding.PartitionDelete, "t-0")}, "repairs"},
+		{"startup fixes the snapshot, but removes a -delete directory with records", nil, reports{snapshot, warning(finding.PartitionDelete, "t-0")}, "repairs, removes deleted"},
+		{"the -delete directory is only left from a move, which is a note", nil, reports{snapshot, note(finding.PartitionDelete, "t-0")}, "repairs"},
 		{"the broker is already running", With{Running}, reports{snapshot}, "is running"},
 		{"Graylog owns the log", With{journal}, reports{fault(finding.BatchCRCMismatch, "messagejournal-0/0.log")}, "start Graylog"},
 		{"Graylog must be stopped for a rebuild", With{journal}, reports{fault(finding.IndexSize, "messagejournal-0/0.index")}, "stop the broker"},
@@ -277,14 +279,14 @@ func TestWhatAStepSaysAboutStartup(t *testing.T) {
 	})
 }
 
-// Startup rebuilds the indexes of a segment that wasn't flushed before a crash, or that has no .index. The result is whether the step
-// for 0.timeindex notes that.
+// Startup rebuilds the indexes of a segment that wasn't flushed before a crash, or that has no .index. The result is whether the advice
+// to rebuild 0.timeindex adds that startup would do so too.
 func TestWhichIndexesStartupWouldRebuild(t *testing.T) {
 	Rows{
 		{"the segment wasn't flushed", "ab|c", With{RecoveryPoint(0)}, "true"},
 		{"the segment was flushed", "ab|c", nil, "false"},
 		{"the flushed segment has no .index", "ab|c", With{Remove("0.index")}, "true"},
-		{"there is no such segment", "~~c", With{Stopped, Remove("2.index")}, "false"},
+		{"segment 0 is gone, and only segment 2 lacks its .index", "~~c", With{Stopped, Remove("2.index")}, "false"},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		if triage.NoteIfStartupRebuilds(s, advice.Step{}, nil).Why != "" {
@@ -294,6 +296,8 @@ func TestWhichIndexesStartupWouldRebuild(t *testing.T) {
 	})
 }
 
+// After a crash, startup rebuilds the indexes of an unflushed segment, and the advice to rebuild one says so. That note must be left out
+// if the index's fault makes startup fail, but not if it only makes fetches slow.
 func TestAStartupThatFailsRebuildsNoIndex(t *testing.T) {
 	c := Changed(t, "ab", unflushed)
 	for harm, hasNote := range map[finding.Harm]bool{finding.SlowFetches: true, finding.StartupFails: false} {
@@ -305,8 +309,9 @@ func TestAStartupThatFailsRebuildsNoIndex(t *testing.T) {
 	}
 }
 
-// The run has opened no file, and so has no findings. It suggests creating a missing index, and putting back the missing logs of a
-// copy. The result is the gist of the step.
+// The run has only listed the files, and so has no findings. It still suggests creating a missing index, and putting back the missing
+// logs of a copy (a partition outside any log dir). The result is the suggested command, or a constant for advice without one, or "" for
+// no step.
 func TestTheStepForWhatWasLeftOut(t *testing.T) {
 	indexes := Do(func(c *Cluster) { c.Options.Scope = store.Scope{Indexes: store.IndexesChecked, Selects: true} })
 	Rows{
@@ -314,10 +319,10 @@ func TestTheStepForWhatWasLeftOut(t *testing.T) {
 		{"the log without an index is in an archive", "ab", With{indexes, Remove("0.index"), Archived}, ""},
 		{"a broker's partition has no segment", "ab", With{indexes, Remove("0.*")}, "status 0"},
 		{"a copy has no segment", "ab", With{indexes, Remove("0.*"), copied}, putLogsBack},
-		{"a broker may have deleted a log", "ab|c", With{indexes, Remove("2.log")}, ""},
+		{"in a log dir, the broker may have deleted the missing log", "ab|c", With{indexes, Remove("2.log")}, ""},
 		{"a copy lacks its newest log", "ab|c", With{indexes, Remove("2.log"), copied}, putLogsBack},
 		{"a copy lacks its first log", "ab|c", With{indexes, Remove("0.log"), copied}, putLogsBack},
-		{"the user has left a segment out", "ab|c", With{indexes, newest, copied}, ""},
+		{"--newest has left a segment out", "ab|c", With{indexes, newest, copied}, ""},
 		{"a log that wasn't opened isn't missing", "ab", With{Do(func(c *Cluster) { c.Options.Scope.Logs = true }), copied}, ""},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
@@ -374,8 +379,9 @@ func TestWhatACommandAboutPartitionsNames(t *testing.T) {
 	}
 }
 
-// The index of the dense log has an entry for each batch, which suggests another interval than the default. The suggested rebuild only
-// gets that interval as a flag if it wouldn't find it by itself. The result is whether it has the flag.
+// kafsck can infer index.interval.bytes from an existing index. That of the dense log has an entry for each batch, unlike with the
+// default. The suggested rebuild of t-0 only gets --interval if it wouldn't arrive at that value from t-0 and the settings alone. The
+// result is whether it has the flag.
 func TestWhenARebuildNeedsTheIntervalAsAFlag(t *testing.T) {
 	const dense = "abcdefghijklmnop"
 	Rows{

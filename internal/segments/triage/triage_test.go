@@ -140,8 +140,9 @@ func TestBaselineMatches(t *testing.T) {
 	}
 }
 
-// The offsets of some findings follow from their neighbours, so they change although the fault is the same. Such a finding stays known
-// to a baseline by its byte position or its index slot. Without either, and for lost records, other offsets make it a new finding.
+// A finding is "known" if --baseline has it from an earlier run. The test saves one, and then adds 100 to its offsets, which can change
+// with the neighbours although the fault is the same. It stays known if its byte position or its index slot identifies it. Without
+// either, and for lost records, other offsets make it a new finding.
 func TestWhichFindingsStayKnownIfTheirOffsetsChange(t *testing.T) {
 	const none = -1
 	for _, c := range []struct {
@@ -168,8 +169,8 @@ func TestWhichFindingsStayKnownIfTheirOffsetsChange(t *testing.T) {
 	}
 }
 
-// When the baseline was saved, the log went on at offset 600 after the damage. A torn end that now includes this offset has lost more
-// records, and is no longer known.
+// A finding is "known" if --baseline has it from an earlier run. In that run, the next segment began at offset 600. A torn end that now
+// includes this offset has lost more records, and is no longer known.
 func TestATornEndIsWorseIfTheNextSegmentIsGoneToo(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -191,7 +192,9 @@ func TestATornEndIsWorseIfTheNextSegmentIsGoneToo(t *testing.T) {
 	}
 }
 
-// No code stands in for another, and no finding may become more severe, whether or not the baseline has its summary.
+// --baseline accepts the findings of an earlier run, here one warning, with or without that run's summary line. A new finding at the same
+// place is only accepted if it has the same code and is at most a warning. A code that says that data couldn't be checked is never
+// accepted.
 func TestABaselineOnlyExcusesTheSameCodeAndNothingWorse(t *testing.T) {
 	var codes []finding.Code
 	for _, e := range finding.Explanations() {
@@ -218,6 +221,8 @@ func TestABaselineOnlyExcusesTheSameCodeAndNothingWorse(t *testing.T) {
 	}
 }
 
+// The summary line of a --baseline file has the version of its format. This kafsck only knows version 1, so it refuses a later one
+// instead of misreading its findings.
 func TestNewerBaselineIsRefused(t *testing.T) {
 	if _, err := readBaseline(strings.NewReader(`{"type":"summary","version":2}`)); err == nil || !strings.Contains(err.Error(), "version 2") {
 		t.Error(err)

@@ -37,7 +37,9 @@ func TestWhichBatchesAgree(t *testing.T) {
 	}
 }
 
-// Only a batch that is damaged on disk gives way, and only to a more reliable one.
+// When replicas are merged, GiveWay drops a damaged batch in favour of another replica's batch (to), unless that is no more reliable. A
+// nil to always wins. An unproved batch has a wrong checksum for an unknown reason, so it is less reliable than a batch that was rebuilt
+// from the undamaged records (heal.Records).
 func TestWhichBatchesGiveWay(t *testing.T) {
 	healedBy := func(how string) *intact.Entry { return &intact.Entry{Healed: &intact.Healed{How: how}} }
 	untouched, unproved := new(intact.Entry), healedBy(heal.Unproved)
@@ -46,20 +48,24 @@ func TestWhichBatchesGiveWay(t *testing.T) {
 		batch, to *intact.Entry
 		want      bool
 	}{
-		{"an untouched batch", untouched, nil, false},
-		{"an unproved batch", unproved, nil, true},
-		{"an unproved batch, to rescued records", unproved, healedBy(heal.Records), true},
-		{"an unproved batch, to another one", unproved, healedBy(heal.Unproved), false},
+		{"an intact batch is never dropped", untouched, nil, false},
+		{"an unproved batch is dropped", unproved, nil, true},
+		{"the other batch has only undamaged records", unproved, healedBy(heal.Records), true},
+		{"the other batch is unproved too", unproved, healedBy(heal.Unproved), false},
 	} {
 		if got := row.batch.GiveWay(row.to); got != row.want {
 			t.Errorf("%s: got %t", row.name, got)
 		}
 	}
+	// A rebuilt batch has a new checksum, whereas one with a corrected bit matches the checksum that the broker wrote.
 	if healedBy(heal.Records).Proved() || !healedBy(heal.Bit).Proved() {
 		t.Error("only a broker's checksum proves a batch")
 	}
 }
 
+// A repair fills lost offsets with a placeholder, which is a batch without records. Before Kafka 4, the transaction coordinator hangs at
+// such a batch at the end of a segment. So a placeholder gets one record if it is copied to __transaction_state, and stays empty in any
+// other topic.
 func TestOnlyTheTransactionLogGetsAnotherPlaceholder(t *testing.T) {
 	for directory, records := range map[string]int64{"t-0": 0, "__transaction_state-0": 1} {
 		e := intact.Made(evidence.Placeholder("t-0", 5, 0, 1))
@@ -69,6 +75,7 @@ func TestOnlyTheTransactionLogGetsAnotherPlaceholder(t *testing.T) {
 	}
 }
 
+// To recognise duplicates with bounded memory, Recent remembers the last 1024 batches. After 1025, it has forgotten only the first.
 func TestRecentForgetsTheOldestBatch(t *testing.T) {
 	const remembered = 1024
 	at := func(offset int64) *intact.Entry { return intact.Made(batchtest.OneRecord(offset)) }

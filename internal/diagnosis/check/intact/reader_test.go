@@ -132,18 +132,19 @@ func garble(offset int64) Change {
 // nothingElse takes away the files that could confirm an offset.
 var nothingElse = With{Remove("t-0/*.snapshot"), Empty("t-0/*index"), Checkpointed(None)}
 
-// A Reader returns the intact batches in the order of their offsets. It leaves out the rest, and reports it with the offsets that the
-// neighbours show. See read for the result.
+// A Reader returns the intact batches in the order of their offsets, and reports the rest with the offsets that the neighbours show. "0,
+// log-zero-hole 1-2, 3 after loss" means that it returns batch 0, leaves out the offsets 1 to 2 for that reason, and returns batch 3 with
+// a mark that something before it was lost. "moved" marks a batch that it has sorted, and "fails" is an error.
 func TestWhatAReaderLeavesOut(t *testing.T) {
 	rows{
-		{"nothing", "ab|c", nil, "0, 1, 2"},
+		{"nothing is damaged", "ab|c", nil, "0, 1, 2"},
 		{"a gap is no fault", "a.c|d", nil, "0, 2, 3"},
 
 		// Damaged or unreadable bytes are left out.
 		{"a wrong checksum", "abc", With{Corrupt(1)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 		{"two wrong checksums", "abcd", With{Corrupt(1), Corrupt(2)}, "0, batch-crc-mismatch 1-1, batch-crc-mismatch 2-2, 3 after loss"},
 		{"a wrong checksum at the end of two logs", "ab|cd|e", With{Corrupt(1), Corrupt(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, batch-crc-mismatch 3-3, 4 after loss"},
-		{"the neighbours correct a damaged header", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
+		{"the neighbours show that a damaged batch had offset 1, and not 77", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 		{"zeros", "abcd", With{Zero(1), Zero(2)}, "0, log-zero-hole 1-2, 3 after loss"},
 		{"a zeroed first batch", "abc", With{Zero(0)}, "log-zero-hole 0-0, 1 after loss, 2"},
 		{"zeros in two places", "abcde", With{Zero(1), Zero(3)}, "0, log-zero-hole 1-1, 2 after loss, log-zero-hole 3-3, 4 after loss"},
@@ -162,7 +163,7 @@ func TestWhatAReaderLeavesOut(t *testing.T) {
 		// A batch whose base offset doesn't fit its neighbours or its segment is left out.
 		{"an offset is too high", "abc", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss"},
 		{"an offset is too low", "abcde", With{Shift(3, 0)}, "0, 1, 2, out-of-place 3-3, 4 after loss"},
-		{"no offset is free for a batch that is too low", "abc", With{batch(1, 1), batch(3, 3), nothingElse}, "0, 1, 2, out-of-place, 3 after loss"},
+		{"another batch 1 follows batch 2, and no offset is free for it", "abc", With{batch(1, 1), batch(3, 3), nothingElse}, "0, 1, 2, out-of-place, 3 after loss"},
 		{"an offset is below its segment", "a.|cde", With{Shift(3, 1)}, "0, 2, out-of-place 3-3, 4 after loss"},
 		{"a log repeats a batch of the previous one", "a|b", With{Copy("0.log", "1.log"), Append("1.log", batchtest.OneRecord(1))}, "0, duplicate 0-0, 1"},
 		{"the last offset is too high", "ab", With{Shift(1, 4097)}, "0, out-of-place 1-1"},
@@ -170,14 +171,15 @@ func TestWhatAReaderLeavesOut(t *testing.T) {
 	}.check(t, readWith(intact.Options{}))
 }
 
-// With an Assessor, a torn end is reported as being-written instead of as damage if a crash explains it, so that sanity-check passes
-// it. See read for the result.
+// A crash often tears the last unflushed batch. A Reader with an Assessor, which knows how the broker stopped, reports that as
+// being-written instead of as damage (log-torn-tail), so that sanity-check passes it. The result lists the offsets of the returned
+// batches, and each range that is left out with its reason.
 func TestAnEndThatIsExpectedAfterACrash(t *testing.T) {
 	unflushed := With{nothingElse, Checkpointed(1)}
 	rows{
 		{"a torn batch", "ab", With{Tear(1), unflushed}, "0, being-written 1-1"},
 		{"a torn batch after a shutdown", "ab", With{Tear(1), Stopped}, "0, log-torn-tail 1-1"},
-		{"a torn batch after damage", "abc", With{Corrupt(1), Tear(2), unflushed}, "0, batch-crc-mismatch 1-1, log-torn-tail 2-2"},
+		{"no crash explains the damage before the torn batch", "abc", With{Corrupt(1), Tear(2), unflushed}, "0, batch-crc-mismatch 1-1, log-torn-tail 2-2"},
 		{"a wrong checksum", "abc", With{Corrupt(1), unflushed}, "0, batch-crc-mismatch 1-1, 2 after loss"},
 	}.check(t, func(r replica) string { return r.read(intact.Options{Assessor: assess.In(r.store)}) })
 }
@@ -187,7 +189,8 @@ func epoch(offset int64, to uint32) Change {
 	return Edit(offset, func(b []byte) { binary.BigEndian.PutUint32(b[12:], to) })
 }
 
-// With Heal, a Reader corrects one flipped bit in a batch, and leaves out any greater damage. See read for the result.
+// With Heal, a Reader corrects one flipped bit in a batch, and leaves out any greater damage. The result lists the offsets of the
+// returned batches, and each range that is left out with its reason. "1 by bit" is the corrected batch at offset 1.
 func TestHealing(t *testing.T) {
 	rows{
 		// The checksum shows which bit has flipped.
@@ -200,7 +203,7 @@ func TestHealing(t *testing.T) {
 		{"damage follows the healed batch", "abcd", With{Flip(1), Corrupt(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
 		{"garbage follows the healed batch", "abcd", With{Flip(1), garble(2)}, "0, 1 by bit, batch-crc-mismatch 2-2, 3 after loss"},
 		{"another log has damage at the same position", "ab|cde", With{Corrupt(1), Flip(3)}, "0, batch-crc-mismatch 1-1, 2 after loss, 3 by bit, 4"},
-		{"the healed batch is below its segment", "a.|cd", With{Flip(2), Shift(2, 1)}, "0, batch-crc-mismatch 2-2, 3 after loss"},
+		{"a batch with an offset below its segment isn't healed", "a.|cd", With{Flip(2), Shift(2, 1)}, "0, batch-crc-mismatch 2-2, 3 after loss"},
 
 		// No checksum covers the base offset, so the neighbours show the bit. 65 differs from 1 in one bit, and 97 in two.
 		{"a bit of the base offset", "abc", With{Shift(1, 65)}, "0, 1 by bit, 2"},
@@ -217,8 +220,10 @@ func TestHealing(t *testing.T) {
 	}.check(t, readWith(intact.Options{Heal: true}))
 }
 
-// The batch at offset 1 has three records, and the second one is damaged in more than a bit. Heal alone leaves it out. Unproved
-// returns it if all records can be read, but still reports the damage. Rescue keeps its other records. See read for the result.
+// The batch at offset 1 has three records, and the second one is damaged in more than a bit. Heal alone leaves it out. The option
+// Unproved returns it as it is if all records can be read ("1 by unproved"), but still reports the damage. Rescue returns a new batch of
+// its other records ("1 by records"). The result lists the offsets of the returned batches, and each range that is left out with its
+// reason.
 func TestBatchesThatNoChecksumConfirms(t *testing.T) {
 	value := strings.Repeat("v", 50)
 	const recordSize = 58
@@ -234,17 +239,18 @@ func TestBatchesThatNoChecksumConfirms(t *testing.T) {
 		{"one record can't be read", "a", inLength, "0, batch-crc-mismatch 1-3, 4 after loss"},
 	}.check(t, readWith(intact.Options{Heal: true}))
 	rows{
-		{"the caller accepts an unproved batch", "a", inValue, "0, 1 by unproved, batch-crc-mismatch 1-3, 4 after loss"},
-		{"the unproved batch overlaps the next one", "a", withDamage(20, 3), "0, batch-crc-mismatch 1-2, 3 after loss"},
+		{"Unproved returns the readable batch", "a", inValue, "0, 1 by unproved, batch-crc-mismatch 1-3, 4 after loss"},
+		{"it is left out if it overlaps the next batch, at offset 3", "a", withDamage(20, 3), "0, batch-crc-mismatch 1-2, 3 after loss"},
 		{"the unproved batch ends the log", "ab", With{Edit(1, func(b []byte) { copy(b[100:], "damage") })}, "0, 1 by unproved, batch-crc-mismatch 1-1"},
 	}.check(t, readWith(intact.Options{Unproved: true}))
 	rows{
-		{"the caller rescues the other records", "a", inLength, "0, 1 by records, 4"},
+		{"Rescue keeps the two other records", "a", inLength, "0, 1 by records, 4"},
 	}.check(t, readWith(intact.Options{Heal: true, Rescue: true}))
 }
 
 // After the last batch, a Reader sums up the log. The result has how the log ends, the end offset of the last segment with signs of
-// compaction (or 0), and the number of batches that healing would recover.
+// compaction (or 0), and the number of batches with one flipped bit, which could be corrected. So "intact 4 0" ends in an intact batch,
+// looks compacted below offset 4, and has nothing to correct.
 func TestWhatAReaderSaysAtTheEnd(t *testing.T) {
 	rows{
 		{"an intact log", "ab|c", nil, "intact 0 0"},
@@ -289,19 +295,19 @@ func TestWhatDamageMayHide(t *testing.T) {
 	}.check(t, where(intact.Options{MayBeCompacted: true}, func(e *intact.Entry) bool { return e.MayHide(3) }))
 }
 
-// Intact batches between two unrecognisable ranges may only be the value of a damaged record. The result lists the offsets of such
-// unproved batches.
+// Intact batches between two unrecognisable ranges may only be the value of a damaged record. A record may itself contain batches, so
+// their checksums don't prove that they belong to the log. The result lists the offsets of such batches.
 func TestWhichBatchesAreUnproved(t *testing.T) {
 	rows{
 		{"garbage is on both sides", "abcde", With{garble(1), garble(3)}, "[2]"},
 		{"garbage is on one side", "abc", With{garble(1)}, "[]"},
-		{"complete batches are on both sides", "abcde", With{Corrupt(1), Corrupt(3)}, "[]"},
+		{"the damage on both sides is recognisable as batches", "abcde", With{Corrupt(1), Corrupt(3)}, "[]"},
 		{"the checksum proves a correction", "abc", With{Flip(1)}, "[]"},
 	}.check(t, where(intact.Options{Heal: true}, func(e *intact.Entry) bool { return !e.Proved() }))
 }
 
-// A batch with gaps on both sides has no neighbour that confirms its offset. And a batch only counts as following a gap if its own
-// file skips offsets without damage. The result lists the offsets of these batches.
+// A batch with gaps on both sides has no neighbour that confirms its offset (OffsetUnconfirmed). And a batch only counts as following a
+// gap (AfterGap) if its own file skips offsets without damage. The result lists the offsets of these batches.
 func TestGapsBesideABatch(t *testing.T) {
 	rows{
 		// OffsetUnconfirmed
@@ -316,8 +322,9 @@ func TestGapsBesideABatch(t *testing.T) {
 	}.check(t, where(intact.Options{}, (*intact.Entry).AfterGap))
 }
 
-// A Reader can begin at an offset or a byte position. It skips earlier segments, and earlier batches as far as the index allows. What
-// it skips is neither damage nor a gap. See read for the result.
+// A Reader can begin at an offset or a byte position. It skips earlier segments, and earlier batches as far as the index allows. What it
+// skips is neither damage nor a gap. The result lists the offsets of the returned batches, and each range that is left out with its
+// reason.
 func TestReadingAPartOfALog(t *testing.T) {
 	rows{
 		// The reading begins at offset 4.
@@ -345,8 +352,8 @@ func TestReadingAPartOfALog(t *testing.T) {
 	})
 }
 
-// The first log stands for a disk image, in which a search has found ranges of batches. A Reader reads only those ranges, counts what
-// is between two of them as a loss, and joins the pieces of a batch. See read for the result.
+// The first log stands for a disk image, in which a search has found byte ranges with batches. A Reader reads only those ranges, and the
+// result lists the offsets of the batches that it returns. "by bit" marks a corrected bit, and "after loss" a batch after skipped bytes.
 func TestCarvedLogs(t *testing.T) {
 	type parts = [][2]int64 // positions
 	carved := func(logs ...parts) func(replica) string {
@@ -363,16 +370,16 @@ func TestCarvedLogs(t *testing.T) {
 		}
 	}
 	rows{
-		{"one range", "abcd", nil, "1, 2"},
+		{"one range has the second and third batch", "abcd", nil, "1, 2"},
 		{"the last batch of the range has a flipped bit", "abcd", With{Flip(2)}, "1, 2 by bit"},
 	}.check(t, carved(parts{{batchSize, 3 * batchSize}}))
-	rows{{"two ranges", "abcd", nil, "0, 2 after loss"}}.check(t, carved(parts{{0, batchSize}}, parts{{2 * batchSize, 3 * batchSize}}))
-	rows{{"a batch in two pieces", "ab", With{stored(1, 0, 1)}, "1"}}.check(t, carved(parts{{0, 100}, {2*batchSize + 100, 3 * batchSize}}))
+	rows{{"two ranges skip the second batch", "abcd", nil, "0, 2 after loss"}}.check(t, carved(parts{{0, batchSize}}, parts{{2 * batchSize, 3 * batchSize}}))
+	rows{{"the two pieces of batch 1 are joined across another batch", "ab", With{stored(1, 0, 1)}, "1"}}.check(t, carved(parts{{0, 100}, {2*batchSize + 100, 3 * batchSize}}))
 }
 
 // A repair needs evidence that no transaction marker was lost. A damaged batch only gives that if its header fits its neighbours, and
-// neither its size nor its attributes are a marker's. The result has the number of such batches, and the log's end offset, which is -1
-// unless the last batch is intact.
+// neither its size nor its attributes are a marker's. The result has the number of such batches, so "0 damaged" also stands for damage
+// that may hide a marker. It ends with the log's end offset, which is -1 unless the last batch is intact.
 func TestRemainsOf(t *testing.T) {
 	const attributes, markerBits = 22, 0x30 // the low byte of a batch's attributes, and its transactional and control bits
 	rows{
@@ -421,8 +428,9 @@ func TestACursorReadsInPortions(t *testing.T) {
 	})
 }
 
-// Zeros may reach into the next base offset, so a batch that says 2 after them may have had 258 (0x0102). It is left out if the log
-// has room for it at 258, and nothing confirms the 2. See read for the result.
+// Batch 1 is zeroed. Zeros may reach into the next base offset, so the batch that says 2 may have had 258 (0x0102). It is left out as
+// out-of-place if the log has room for it at 258, and nothing confirms the 2. then(n) appends a batch with the offset n. The result lists
+// the offsets of the returned batches, and each range that is left out with its reason.
 func TestAnOffsetAfterZeros(t *testing.T) {
 	then := func(offset int64) Change {
 		return With{Zero(1), nothingElse, Append("0.log", batchtest.OneRecord(offset))}
@@ -437,8 +445,8 @@ func TestAnOffsetAfterZeros(t *testing.T) {
 	}.check(t, readWith(intact.Options{MayBeCompacted: true}))
 }
 
-// OnMisfit gets the intact batches that are left out, because a caller may give them another place. It gets no duplicate. The result
-// lists their stored offsets.
+// OnMisfit gets the intact batches that are left out because their offsets don't fit, so that a repair can give them another place. A
+// duplicate needs none. The result lists the stored offsets of the batches that it gets.
 func TestWhichBatchesAreMisfits(t *testing.T) {
 	rows{
 		{"a wrong offset", "abc", With{Shift(1, 77)}, "[77]"},
@@ -450,8 +458,8 @@ func TestWhichBatchesAreMisfits(t *testing.T) {
 	})
 }
 
-// Logs sorts single files by the base offsets in their names. The result has each log's base offset and that of the next one (-1 for
-// none), or "unnamed" if the file isn't named like a segment's log.
+// Logs sorts single files by the base offsets in their names. Each key lists the given files. Its value has each log's base offset and
+// that of the next one (-1 for none), or "unnamed" if the file isn't named like a segment's log.
 func TestLogsOfSingleFiles(t *testing.T) {
 	c := Changed(t, "ab|c", Copy("0.log", "t-0/-0000000000000000005.log"))
 	for names, want := range map[string]string{
@@ -479,6 +487,8 @@ func TestLogsOfSingleFiles(t *testing.T) {
 	}
 }
 
+// These calls must not panic: releasing a nil Entry, leaving out an Entry that no Reader has read, and listing the logs of an empty
+// partition.
 func TestNilAndEmptyAreHarmless(t *testing.T) {
 	(*intact.Entry)(nil).Release()
 	intact.Made(batchtest.OneRecord(0)).LeaveOut(intact.Duplicate, "it has no reader to report to")
@@ -487,8 +497,9 @@ func TestNilAndEmptyAreHarmless(t *testing.T) {
 	}
 }
 
-// The broker has appended again after a failed append, so the log goes back. The later batches replace the earlier ones, unless they
-// are the same, and inherit any loss before those. See read for the result.
+// The broker has appended again after a failed append, so the offsets go back. again(1, 2) appends new batches with these offsets. They
+// replace the earlier ones, which are left out as "overlap", and take over their mark "after loss". Identical batches are only
+// duplicates. The result lists the offsets of the returned batches, and each range that is left out with its reason.
 func TestALogThatGoesBack(t *testing.T) {
 	again := func(offsets ...int64) (changes With) {
 		for _, offset := range offsets {
@@ -500,7 +511,7 @@ func TestALogThatGoesBack(t *testing.T) {
 		{"new batches replace the last two", "abc", again(1, 2, 3), "0, overlap 1-1, overlap 2-2, 1, 2, 3"},
 		{"the earlier batches follow a gap", "a.cd", again(2, 3, 4), "0, overlap 2-2, overlap 3-3, 2, 3, 4"},
 		{"the log only repeats batches", "abcd", With{stored(0, 1, 2, 1, 2, 3)}, "0, 1, 2, duplicate 1-1, duplicate 2-2, 3"},
-		{"damage precedes a refused batch", "abc", With{Corrupt(1), again(2, 3)}, "0, batch-crc-mismatch 1-1, overlap 2-2, 2 after loss, 3"},
+		{"damage precedes a replaced batch", "abc", With{Corrupt(1), again(2, 3)}, "0, batch-crc-mismatch 1-1, overlap 2-2, 2 after loss, 3"},
 		{"damage precedes a replaced series", "abcd", With{Corrupt(1), again(2, 3, 4)}, "0, batch-crc-mismatch 1-1, overlap 2-2, overlap 3-3, 2 after loss, 3, 4"},
 	}.check(t, readWith(intact.Options{LookAhead: true}))
 }
@@ -533,8 +544,9 @@ func TestTheOffsetsOfACompressedMessage(t *testing.T) {
 	})
 }
 
-// Unlike a batch of v2, a compressed message loses its last offset if the cleaner removes that record. The result is whether the
-// offsets 0-1 agree with 0-2, first in a log that isn't compacted, and then in one that is.
+// Two replicas' batches agree if compaction may explain their difference. Unlike a batch of v2, a compressed v1 message loses its last
+// offset if the cleaner removes that record. So the offsets 0-1 disagree with 0-2 in a log that isn't compacted (false), but agree in one
+// that is compacted below offset 3 (true).
 func TestCompressedMessagesWithOtherOffsetsMayAgree(t *testing.T) {
 	rows{{"only below the cleaner's offset", "", With{Write("0.log", wrapper(0, 1))}, "false true"}}.check(t, func(r replica) string {
 		e, longer := r.firstBatch(), &intact.Entry{First: 0, Last: 2}
@@ -542,7 +554,7 @@ func TestCompressedMessagesWithOtherOffsetsMayAgree(t *testing.T) {
 	})
 }
 
-// Go panics if an iterator goes on after a break. The result is the offset of the cursor's next batch after one.
+// A loop over a cursor may break, and Go would panic if the iterator went on. After a break at batch 0, the cursor's next batch is 1.
 func TestTheCallerCanStopReading(t *testing.T) {
 	rows{{"at the first batch", "ab", nil, "1"}}.check(t, func(r replica) string {
 		cursor := intact.NewCursor(intact.Read(r.Context(), r.logs, intact.Options{}))
@@ -555,7 +567,8 @@ func TestTheCallerCanStopReading(t *testing.T) {
 }
 
 // Zeros may have cleared a part of the next base offset. That batch is only kept if a neighbour confirms its offset, or leaves no room
-// for a higher one. The result lists the offsets of all batches that are kept.
+// for a higher one. afterZeros appends zeros and then batches with these offsets. The result lists the offsets of all batches that are
+// kept.
 func TestWhatConfirmsAnOffsetAfterZeros(t *testing.T) {
 	afterZeros := func(offsets ...int64) With {
 		changes := With{Zeros("0.log", 100), Empty("t-0/*index"), Checkpointed(None)}
@@ -580,7 +593,8 @@ func batch(first, last int64) Change {
 }
 
 // The third batch begins with the last offset of the second one, and is left out. If there is room for it before the fourth batch, its
-// base offset counts as damaged, and its records as lost. See read for the result.
+// base offset counts as damaged, and its records as lost. The result lists the first offsets of the returned batches, and the range that
+// is left out with its reason.
 func TestABatchThatOverlapsItsPredecessor(t *testing.T) {
 	overlapping := With{batch(0, 2), batch(3, 8), batch(8, 9)}
 	rows{
@@ -600,9 +614,9 @@ func TestWhichBatchesFillAnEarlierGap(t *testing.T) {
 	}.check(t, where(intact.Options{}, func(e *intact.Entry) bool { return e.Moved }))
 }
 
-// With gaps, the offsets 0, 5, 2, 9 may have been 0, 1, 2, 9 as well as 0, 5, 6, 9. Both differ in one bit, so neither batch is
-// healed, and the report says that the other one may be wrong. The result lists the phrases of that report, and is "" if the batch is
-// healed.
+// One flipped bit turns offset 1 into 5. Without gaps, 0, 5, 2, 3 has only one correction, so the batch is healed and nothing is reported
+// (""). But 0, 5, 2, 9 may have been 0, 1, 2, 9 as well as 0, 5, 6, 9. Then neither batch is healed, and the report says that the other
+// one may be wrong. The result lists the phrases of that report.
 func TestEitherOfTwoBatchesMayHaveTheWrongOffset(t *testing.T) {
 	rows{
 		{"the log has no gap", "abcd", With{Shift(1, 5), nothingElse}, ""},
@@ -631,8 +645,9 @@ func (r replica) unnamed() replica {
 	return r
 }
 
-// Without a base offset in the file's name, only an earlier batch of the same file shows which offsets damage had. Otherwise the
-// report has the stored offset, here 77. See read for the result.
+// Without a base offset in the file's name, only an earlier batch of the same file shows which offsets damage had. Otherwise the report
+// has the stored offset, here 77. The test reads the logs under such names. The result lists the offsets of the returned batches, and
+// each range that is left out with its reason.
 func TestFilesThatArentNamedLikeSegments(t *testing.T) {
 	rows{
 		{"a damaged header follows a batch", "abc", With{Corrupt(1), Shift(1, 77)}, "0, batch-crc-mismatch 1-1, 2 after loss"},
@@ -642,7 +657,7 @@ func TestFilesThatArentNamedLikeSegments(t *testing.T) {
 		{"a wrong offset begins the file", "abcd", With{Shift(0, 77)}, "out-of-place 77-77, 1 after loss, 2, 3"},
 		{"only the next file contradicts a wrong offset", "ab|cd", With{Shift(1, 77)}, "0, out-of-place 1-1, 2 after loss, 3"},
 	}.check(t, func(r replica) string { return r.unnamed().read(intact.Options{}) })
-	rows{{"no index leads to an offset", "abcd", nil, "0, 1, 2, 3"}}.check(t, func(r replica) string {
+	rows{{"From: 2 skips nothing, because such a file has no index", "abcd", nil, "0, 1, 2, 3"}}.check(t, func(r replica) string {
 		return r.unnamed().read(intact.Options{From: 2})
 	})
 	// The result lists the batches that follow a gap.
@@ -651,6 +666,8 @@ func TestFilesThatArentNamedLikeSegments(t *testing.T) {
 	})
 }
 
+// Logs gets only the .log, without its partition (nil). A Reader that begins at offset 2 still finds the .index beside it, and so skips
+// the batches 0 and 1.
 func TestASegmentThatIsGivenAloneUsesItsIndex(t *testing.T) {
 	rows{{"from offset 2", "abcd", nil, "2, 3"}}.check(t, func(r replica) string {
 		r.logs = intact.Logs(r.listing.Logs(), nil)
@@ -658,8 +675,8 @@ func TestASegmentThatIsGivenAloneUsesItsIndex(t *testing.T) {
 	})
 }
 
-// If another replica supplies the healed batch at offset 2, only the bytes of that batch are reported as left out. The result is their
-// range of positions, in units of batchSize.
+// The Reader has corrected a bit in the batch at offset 2. If another replica has that batch intact, GiveWay drops the corrected one, and
+// reports only its own bytes as left out. The result is their range in units of batchSize, so "2 to 3" is exactly the third batch.
 func TestAHealedBatchGivesWayToAnUntouchedOne(t *testing.T) {
 	rows{
 		{"the healed batch is the only damage", "abcde", With{Flip(2)}, "2 to 3"},
@@ -680,8 +697,8 @@ func TestAHealedBatchGivesWayToAnUntouchedOne(t *testing.T) {
 	})
 }
 
-// A Reader only scans ahead until its window is full. The caller takes one batch, and the result is whether the Reader has come to the
-// second log, which shows because that log can't be opened.
+// To bound its memory, a Reader only scans a limited number of batches (its window) ahead. The test takes one batch. The result is
+// whether the Reader has already come to the second log, which shows because that log can't be opened.
 func TestAReaderOnlyScansALittleAhead(t *testing.T) {
 	rows{
 		{"the first log is short", "a|b", With{Unreadable("1.log")}, "true"},
@@ -705,8 +722,8 @@ func (f badFirstSector) ReadAt(p []byte, position int64) (int, error) {
 	return f.Opened.ReadAt(p, position)
 }
 
-// The first sector of the log has 4096 bytes, and so ends inside the batch at offset 7, whose rest is garbage. The neighbours only
-// show the offsets of both ranges together. The Reader returns the later batches, and fails at the end. See read for the result.
+// The unreadable first sector of the log has 4096 bytes, and so ends inside the batch at offset 7, whose rest is garbage. The neighbours
+// only show the offsets of both ranges together, so each is reported as 0-7. The Reader returns the later batches, and fails at the end.
 func TestABadSectorOnlyCostsItsBatches(t *testing.T) {
 	badSector := Do(func(c *Cluster) {
 		c.Options.Open = func(path string) (logdir.Opened, int64, error) {
@@ -723,7 +740,8 @@ func TestABadSectorOnlyCostsItsBatches(t *testing.T) {
 	}.check(t, readWith(intact.Options{}))
 }
 
-// The result is the number of batches in each range that is left out.
+// A Reader reports how many batches a damaged range had. A batch with a wrong checksum still has its header, and counts as one. Garbage
+// shows no batch, and counts as none. The result has that number for each range that is left out.
 func TestOnlyDamageWithAHeaderCountsAsABatch(t *testing.T) {
 	rows{
 		{"a wrong checksum", "abc", With{Corrupt(1)}, "[1]"},
@@ -737,7 +755,8 @@ func TestOnlyDamageWithAHeaderCountsAsABatch(t *testing.T) {
 	})
 }
 
-// The first piece has the first 100 bytes of a batch. The rest begins 100 bytes into the third batch of the file, at 1246.
+// On a disk image, a batch may be stored in two pieces, and its Entry must have the positions of both. The file has the batches 1, 0, 1.
+// The test takes the first 100 bytes of batch 1 from its first copy, and the rest from its second copy, at 2*573 + 100 = 1246.
 func TestABatchInTwoPiecesKnowsWhereBothAre(t *testing.T) {
 	rows{{"another batch is between the pieces", "ab", With{stored(1, 0, 1)}, "0 to 100, and from 1246"}}.check(t, func(r replica) string {
 		r.logs = []*intact.Log{intact.Carved(r.store.FS(), []intact.Range{
@@ -749,7 +768,8 @@ func TestABatchInTwoPiecesKnowsWhereBothAre(t *testing.T) {
 	})
 }
 
-// The window has 8 MiB, but at least two batches. The result is how many of four batches wait after the first has left it.
+// A Reader reads ahead until the waiting batches (its window) have 8 MiB, but always takes at least two. The result is how many of four
+// batches still wait after it has returned the first: all three small ones, but only one of 4 MiB.
 func TestLargeBatchesFillTheWindow(t *testing.T) {
 	fourOf := func(bytes int) Change {
 		return Do(func(c *Cluster) {

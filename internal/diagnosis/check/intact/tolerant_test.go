@@ -101,8 +101,8 @@ func TestInterruptionDuringRetries(t *testing.T) {
 	}
 }
 
-// The file has a bad first sector and 10 more bytes. A read finds the end of the file even if it begins in that sector, and only then
-// notes an error of the disk.
+// A tolerant reader goes on after a bad sector, and keeps the disk's error in first. The file has a bad first sector and 10 more bytes.
+// Both reads must reach io.EOF, but only the one from position 0 touches the bad sector and notes an error.
 func TestTolerantReportsTheEndOfTheFile(t *testing.T) {
 	r := &tolerant{r: &disk{bytes.NewReader(make([]byte, sector+10)), map[int64]bool{0: true}}}
 	for _, from := range []int64{sector, 0} {
@@ -123,7 +123,8 @@ type sparseDisk struct {
 
 func (d sparseDisk) NextData(int64) (int64, error) { return 0, d.err }
 
-// If the disk can't find the next data, the caller reads the bytes instead. An interruption ends the reading.
+// NextData skips the holes of a sparse file. If the disk fails to answer, it returns the given position, so that all bytes are read
+// instead. But an interruption is passed on, and ends the reading.
 func TestTolerantSkipsNoHoleAfterAnError(t *testing.T) {
 	if next, err := (&tolerant{r: sparseDisk{err: errDisk}}).NextData(100); next != 100 || err != nil {
 		t.Errorf("after an error of the disk: %d, %v", next, err)
@@ -133,6 +134,8 @@ func TestTolerantSkipsNoHoleAfterAnError(t *testing.T) {
 	}
 }
 
+// A tolerant reader goes on after a bad sector, and keeps the disk's error in first. A file in a truncated archive fails with
+// io.ErrUnexpectedEOF, which is no fault of the disk. So that error is returned, and isn't kept.
 func TestATruncatedArchiveIsNoBadSector(t *testing.T) {
 	disk := &tolerant{r: &failingReads{io.ErrUnexpectedEOF}}
 	if _, err := disk.ReadAt(make([]byte, sector), 0); !errors.Is(err, io.ErrUnexpectedEOF) || disk.first != nil {
