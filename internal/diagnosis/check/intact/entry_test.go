@@ -37,9 +37,9 @@ func TestWhichBatchesAgree(t *testing.T) {
 	}
 }
 
-// When replicas are merged, GiveWay drops a damaged batch in favour of another replica's batch (to), unless that is no more reliable. A
-// nil to always wins. An unproved batch has a wrong checksum for an unknown reason, so it is less reliable than a batch that was rebuilt
-// from the undamaged records (heal.Records).
+// When replicas are merged, GiveWay drops a damaged batch in favour of another replica's batch (to), unless that is no more reliable. If
+// to is nil, any damaged batch is dropped. An unproved batch has a wrong checksum for an unknown reason, so it is less reliable than a
+// batch that was rebuilt from the undamaged records (heal.Records).
 func TestWhichBatchesGiveWay(t *testing.T) {
 	healedBy := func(how string) *intact.Entry { return &intact.Entry{Healed: &intact.Healed{How: how}} }
 	untouched, unproved := new(intact.Entry), healedBy(heal.Unproved)
