@@ -34,8 +34,9 @@ func absent(_ *Cluster, d *evidence.Dir) string {
 	return strings.Join(texts, "; ")
 }
 
-// A partition is absent if the metadata assigns it to the broker, and none of the broker's log dirs has it. Its records are lost
-// as far as the checkpoints prove them. See absent for the results.
+// A partition is absent if the metadata assigns it to the broker, and none of the broker's log dirs has it. Its records are lost as far
+// as the checkpoints prove them. "t-0 lost 0-1" is an absent partition that has lost those offsets, "t-0" one without a proven loss, and
+// "" means that no partition is absent.
 func TestAPartitionThatAKRaftBrokerLacks(t *testing.T) {
 	noLines := Checkpointed(None)
 	adding := func(isr ...int32) Change {
@@ -84,8 +85,9 @@ func TestAPartitionThatAKRaftBrokerLacks(t *testing.T) {
 	}.check(t, absent)
 }
 
-// With ZooKeeper, a partition without a directory is absent if both the recovery points and the high watermarks list it. One
-// checkpoint alone may still list a deleted partition. See absent for the results.
+// With ZooKeeper, a partition without a directory is absent if both the recovery points and the high watermarks list it. One checkpoint
+// alone may still list a deleted partition. "t-0 lost 0-1" is an error about those offsets, "doubtful" a warning, and "uncertain" a
+// note. "t-0" alone is absent without a finding, and "" isn't absent. neighbor leaves another partition on the disk.
 func TestAPartitionThatAZooKeeperBrokerLacks(t *testing.T) {
 	twoLines := With{neighbor, Remove("u-0")} // the checkpoints list u-0 too, which is also gone
 	rows{
@@ -118,8 +120,9 @@ func TestAPartitionThatAZooKeeperBrokerLacks(t *testing.T) {
 	}.check(t, absent)
 }
 
-// A running broker creates, moves and deletes partitions by itself, and its checkpoints lag behind. So a partition that both
-// checkpoints list without a directory is at most doubtful. See absent for the results.
+// A running broker creates, moves and deletes partitions by itself, and its checkpoints lag behind. So if both checkpoints list a
+// partition without a directory, its offsets get at most a warning ("doubtful") or a note ("uncertain"), and "" means that it isn't
+// reported. Packed makes an archive, and its argument is a file that the broker wrote during the copy.
 func TestAPartitionThatARunningBrokerLacks(t *testing.T) {
 	rows{
 		{"the partition has its directory", "ab", With{Running}, ""},
@@ -136,8 +139,8 @@ func TestAPartitionThatARunningBrokerLacks(t *testing.T) {
 	}.check(t, absent)
 }
 
-// If the operator selects only the topic u, the missing t-0 isn't reported. The result has the numbers of partitions that Absent,
-// SuspectedAbsent and ListedWithoutDirectory return.
+// The directory of t-0 is gone, which Absent, SuspectedAbsent and ListedWithoutDirectory would each report. The operator has selected
+// only the topic u, so each of the three returns 0 partitions.
 func TestTheSelectionAppliesToAbsentPartitions(t *testing.T) {
 	rows{
 		{"a stopped broker", "ab", With{neighbor, gone}, "0 0 0"},
@@ -179,7 +182,8 @@ func TestSuspicionsAboutAbsentPartitions(t *testing.T) {
 	})
 }
 
-// A stopped KRaft broker's absent partitions are found by its node id. The result is whether a damaged meta.properties prevents that.
+// To find the partitions that a stopped KRaft broker lacks, kafsck looks up its node id in the metadata. The result is "true" if that id
+// is needed, but meta.properties is too damaged to supply it.
 func TestHidesMissingPartitions(t *testing.T) {
 	damaged := Write("meta.properties", "version=x")
 	rows{
@@ -191,8 +195,9 @@ func TestHidesMissingPartitions(t *testing.T) {
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.HidesMissingPartitions()) })
 }
 
-// Once a running broker has confirmed that it serves a partition without a directory, that is a loss even without records, because
-// new records go to deleted files. "of t" means that the metadata has supplied the id of the topic.
+// If a running broker still serves a partition whose directory is gone, it writes new records to deleted files. So that is a loss even
+// if the partition had no records, and the result is then "lost" without offsets. "of t" means that the id of the topic t was found in
+// the metadata.
 func TestAConfirmedAbsence(t *testing.T) {
 	rows{
 		{"the partition had committed records", "ab", With{KRaft(0), gone, Running}, "lost 0-1, of t"},
@@ -204,9 +209,9 @@ func TestAConfirmedAbsence(t *testing.T) {
 	})
 }
 
-// These methods select the partitions whose end a running broker must confirm. "lost end" means that offsets after the last record
-// are proved lost, "about the end" that a finding says they are or may be, and "before the watermark" that the log ends too early
-// for its high watermark.
+// Before kafsck reports that a running broker has lost the end of a log, it seeks confirmation. Three methods tell it which partitions
+// need that, and the result names those that are true. "lost end": offsets after the last record are proved lost. "about the end": a
+// finding says that they are or may be lost. "before the watermark": the log ends before its high watermark.
 func TestTheEndOfARunningLog(t *testing.T) {
 	rows{
 		{"the log is complete", "ab", nil, ""},
@@ -225,8 +230,9 @@ func TestTheEndOfARunningLog(t *testing.T) {
 	})
 }
 
-// The message says "up to" so many offsets, because only the partition's own files showed how much retention had deleted. The result
-// lists the phrases that the message contains.
+// The directory of t-0 is gone, and the checkpoints show that it ended at offset 2. The message says that "up to 2 offsets" are lost,
+// because only the missing files showed how many of them retention had already deleted. The result lists the phrases that the message
+// contains.
 func TestTheMessageAboutAnAbsentPartition(t *testing.T) {
 	rows{
 		{"the partition had records", "ab", With{KRaft(0), Stopped, gone}, "up to 2 offsets, directory is missing"},
@@ -236,8 +242,8 @@ func TestTheMessageAboutAnAbsentPartition(t *testing.T) {
 	})
 }
 
-// If the broker still has a log of a deleted directory open, that proves a loss. If no checkpoint shows the offsets, the message
-// says instead that the broker "still uses 1 log" that somebody has deleted.
+// Somebody has deleted the directory of t-0, but the running broker still has 0.log open, which proves a loss. If no checkpoint shows
+// the offsets, the finding is "lost" without them, and its message says that the broker "still uses 1 log".
 func TestAnAbsenceThatAnOpenLogProves(t *testing.T) {
 	rows{
 		{"the high watermark shows the offsets", "ab", With{gone, Running}, "lost 0-1"},

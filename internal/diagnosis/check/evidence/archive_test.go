@@ -18,8 +18,9 @@ var keepsAll = With{KRaft(0), TopicConfig("retention.ms", "-1")}
 // topicWith is a KRaft topic with one setting of its own.
 func topicWith(name, value string) Change { return With{KRaft(0), TopicConfig(name, value)} }
 
-// In an archive of a running broker, a file only proves a lost end if it is older than the copy of the log, because the broker may
-// have appended since. The arguments of Packed are the files that changed during the copy. See describe for the results.
+// In an archive of a running broker, a file only proves a lost end if it is older than the copy of the log, because the broker may have
+// appended since. The arguments of Packed are the files that changed during the copy. "lost 2-2" is an error about offset 2, "uncertain"
+// a note that it may be lost, and "" means no finding.
 func TestTheEndOfALogInAnArchive(t *testing.T) {
 	rows{
 		{"the high watermark is older than the log", "ab", With{HighWatermark(3), Packed()}, "lost 2-2"},
@@ -33,8 +34,9 @@ func TestTheEndOfALogInAnArchive(t *testing.T) {
 	}.check(t, findings)
 }
 
-// The broker may have removed a segment while the archive was made. A gap is "uncertain" if the archive shows the broker at work on
-// those offsets, "doubtful" if that is only possible, and otherwise "lost".
+// A running broker may have removed a segment while the archive was made. The missing offsets are "uncertain" (a note) if the archive
+// shows the broker at work on them, "doubtful" (a warning) if that is only possible, and otherwise "lost" (an error). The arguments of
+// Packed are the files that changed during the copy.
 func TestOffsetsThatAnArchiveLacks(t *testing.T) {
 	active := With{Zeros("0.index", 80), Zeros("0.timeindex", 120)} // the indexes are still preallocated
 	rows{
@@ -57,8 +59,9 @@ func TestOffsetsThatAnArchiveLacks(t *testing.T) {
 	}.check(t, findings)
 }
 
-// Retention may have deleted a segment while the archive was made. The gap is "uncertain" if a known limit or the broker's files show
-// that, "doubtful" if it is only possible, and "lost" if retention can't explain it. The records are an hour old.
+// Retention may have deleted a segment while a running broker's files were archived (Packed). The missing offsets are "uncertain" (a
+// note) if a known limit or the broker's files show that, "doubtful" (a warning) if it is only possible, and "lost" (an error) if
+// retention can't explain them. The records are an hour old, and keepsAll sets retention.ms to -1.
 func TestOffsetsThatRetentionMayHaveRemovedFromAnArchive(t *testing.T) {
 	rows{
 		{"the oldest log had expired", "ab|cd", With{topicWith("retention.ms", "1000"), Remove("0.log"), Packed()}, "uncertain 0-1"},
@@ -177,8 +180,8 @@ func TestFindingsThatPackingExplains(t *testing.T) {
 	}
 }
 
-// A node only deletes the segments of its metadata log that a snapshot covers. The archive has 0.index without its log, and the
-// result is the severity of that finding.
+// The picture is the metadata log of a running node, and the archive has its 0.index without 0.log. That is an error, unless the node
+// may have been deleting the segment during the copy, which makes it a warning. A node only deletes segments that a snapshot covers.
 func TestAMetadataSegmentThatAnArchiveLacks(t *testing.T) {
 	metadata := With{Formatted, Remove("0.log"), Rename("t-0", MetadataDir), Checkpointed(None)}
 	rows{

@@ -31,7 +31,8 @@ var (
 )
 
 // A broker that deletes its oldest segments moves the first leader epoch too. So if a log begins after that epoch, somebody else has
-// deleted the offsets in between. See describe for the results.
+// deleted the offsets in between. "lost 0-1" is an error about those offsets, "uncertain" a note, and "" means no finding. The default
+// retention is 7 days.
 func TestALogThatBeginsAfterItsEpoch(t *testing.T) {
 	rows{
 		{"the broker has moved the epoch", "~~cd", nil, ""},
@@ -40,30 +41,33 @@ func TestALogThatBeginsAfterItsEpoch(t *testing.T) {
 		{"the proof needs no producer snapshot", "ab|cd", With{firstIsGone, noSnapshots}, "lost 0-1"},
 		{"without epochs, leftover indexes prove the loss", "ab|cd", With{Remove("0.log"), noEpochs}, "lost 0-1"},
 		{"the epoch extends what indexes prove", "a|bc|d", With{firstIsGone, Remove("1.log")}, "lost 0-2"},
-		{"retention excuses only the segment that has left no indexes", "a|bc|d", With{firstIsGone, Remove("1.log"), After(8 * day)}, "lost 1-2"},
+		{"retention explains only the segment that has left no indexes", "a|bc|d", With{firstIsGone, Remove("1.log"), After(8 * day)}, "lost 1-2"},
 		{"only the offsets from the log start on are lost", "ab|cd", With{firstIsGone, LogStart(1)}, "lost 1-1"},
 		{"the log start is past the deleted segment", "ab|cd", With{firstIsGone, LogStart(2)}, ""},
 		{"a partition outside a log dir may be a partial copy", "ab|cd", With{firstIsGone, Copied}, "uncertain 0-1"},
 	}.check(t, findings)
 }
 
-// Retention renames a log to .deleted before the broker moves the epoch. Such a leftover excuses the offsets up to its own end.
+// A log that begins after its first leader epoch has normally lost the offsets in between ("lost 0-1"). But retention renames a log to
+// .deleted before the broker moves the epoch. So such a leftover file explains the missing offsets up to its own end, and they get no
+// finding ("").
 func TestALateBeginningWithLeftoversOfRetention(t *testing.T) {
 	both := TopicConfig("cleanup.policy", "compact,delete")
 	rows{
 		{"the broker was deleting the first segment", "ab|cd", With{Suffix(".deleted", "0.*")}, ""},
-		{"the leftover doesn't excuse the segment after it", "a|b|cd", With{Suffix(".deleted", "0.*"), Remove("1.*")}, "lost 1-1"},
-		{"leftover indexes without their log are no excuse", "ab|cd", With{Remove("0.log"), Suffix(".deleted", "0.*")}, "lost 0-1"},
+		{"the leftover doesn't explain the segment after it", "a|b|cd", With{Suffix(".deleted", "0.*"), Remove("1.*")}, "lost 1-1"},
+		{"leftover indexes without their log explain nothing", "ab|cd", With{Remove("0.log"), Suffix(".deleted", "0.*")}, "lost 0-1"},
 		{"the leftover has another suffix", "ab|cd", With{KRaft(0), both, Suffix(".cleaned", "0.*")}, "lost 0-1"},
 		{"the leftover is of the first remaining log", "ab|cd|e", With{firstIsGone, Copy("2.log", "2.log.deleted")}, "lost 0-1"},
 		{"retention doesn't apply to a topic that is only compacted", "ab|cd", With{KRaft(0), compacted, Suffix(".deleted", "0.*")}, "lost 0-1"},
 		{"the cleaner had shortened the deleted log", "a.|<cd", With{KRaft(0), both, Suffix(".deleted", "0.*")}, ""},
 		{"the leftover may be from the cleaner, which merged it into the lost segment", "a|b|<cd", With{KRaft(0), both, firstIsGone, Suffix(".deleted", "1.*")}, "lost 0-1"},
-		{"without compaction, the leftover excuses earlier segments too", "a|b|cd", With{firstIsGone, Suffix(".deleted", "1.*")}, ""},
+		{"without compaction, the leftover explains earlier segments too", "a|b|cd", With{firstIsGone, Suffix(".deleted", "1.*")}, ""},
 	}.check(t, findings)
 }
 
-// A late beginning is only uncertain if the broker of another replica has deleted the same offsets on purpose.
+// The first segment is gone, although the first leader epoch still begins at 0, so the offsets 0 and 1 are "lost". That error becomes a
+// note ("uncertain") if the broker of another replica has deleted the same offsets on purpose.
 func TestALateBeginningBesideAnotherReplica(t *testing.T) {
 	rows{
 		{"another broker has moved its log start", "ab|cd", With{firstIsGone, Broker(1, "ab|cd", LogStart(2))}, "uncertain 0-1"},
@@ -73,8 +77,9 @@ func TestALateBeginningBesideAnotherReplica(t *testing.T) {
 	}.check(t, findings)
 }
 
-// A tiered log begins late, because its broker deletes local segments without moving the epoch. The gap has no finding if the topic
-// is known to be tiered. It is uncertain or doubtful if there are only signs of tiering, and lost if tiering is ruled out.
+// The first segment is gone, although the first leader epoch still begins at 0. That is normal for a tiered topic, whose broker deletes
+// local segments without moving the epoch. So there is no finding ("") if the topic is known to be tiered, a note ("uncertain") or a
+// warning ("doubtful") if there are only signs of tiering, and an error ("lost") if tiering is ruled out.
 func TestALateBeginningThatTieringMayExplain(t *testing.T) {
 	rows{
 		{"only a tiered log is listed with the start 0", "ab|cd", With{firstIsGone, LogStart(0)}, "uncertain 0-1"},
@@ -90,8 +95,9 @@ func TestALateBeginningThatTieringMayExplain(t *testing.T) {
 	}.check(t, findings)
 }
 
-// A late beginning is "uncertain" if retention was due by the topic's settings, "doubtful" if those settings or the age of the records
-// are unknown, and otherwise "lost". The default is 7 days, and each batch is a second younger than the one before it.
+// The first segment is gone, although the first leader epoch still begins at 0. Its offsets are "uncertain" (a note) if retention was
+// due by the topic's settings, "doubtful" (a warning) if those settings or the age of the records are unknown, and otherwise "lost". The
+// default retention is 7 days. After sets the age of the first batch, and each later batch is a second younger.
 func TestRetentionMayHaveDeletedTheBeginning(t *testing.T) {
 	limit := func(name, value string) Change { return With{KRaft(0), TopicConfig(name, value), firstIsGone} }
 	// laterRoll replaces the newest segment by one that begins so long after the segment 3.
@@ -118,8 +124,8 @@ func TestRetentionMayHaveDeletedTheBeginning(t *testing.T) {
 		{"nothing dates the records", "ab|", With{firstIsGone}, "doubtful 0-1"},
 		{"nothing dates the records, but the topic keeps everything", "ab|", With{limit("retention.ms", "-1")}, "lost 0-1"},
 		{"only the snapshot dates the records, which hadn't expired", "a*|", With{firstIsGone}, "lost 0-1"},
-		{"a damaged first log is no excuse for an unknown age", "ab|", With{firstIsGone, Zeros("2.log", 100)}, "lost 0-1"},
-		{"records without timestamps are no excuse for an unknown age", "ab|c", With{firstIsGone, recordWithoutTime(2), noIndexes}, "lost 0-1"},
+		{"the first log has damage but no batch, so retention isn't assumed", "ab|", With{firstIsGone, Zeros("2.log", 100)}, "lost 0-1"},
+		{"the remaining records have no timestamps, so retention isn't assumed", "ab|c", With{firstIsGone, recordWithoutTime(2), noIndexes}, "lost 0-1"},
 
 		// A closed segment that has outlived the assumed default by more than an hour shows that the real retention is longer.
 		{"a segment has outlived the default", "ab|c|d|e", With{firstIsGone, laterRoll(8 * day), After(9 * day)}, "lost 0-1"},
@@ -129,8 +135,9 @@ func TestRetentionMayHaveDeletedTheBeginning(t *testing.T) {
 	}.check(t, findings)
 }
 
-// A broker splits a segment whose offsets overflow 31 bits, and names each part after its first batch. That may explain a late
-// beginning, unless a snapshot with producers shows that the first segment was rolled after earlier records.
+// A broker splits a segment whose offsets overflow 31 bits, and names each part after its first batch. Here the log begins at 2 instead
+// of 0, and has a segment at 2^31, so a split may explain the missing offsets ("uncertain"). But if 2.snapshot has a producer, the
+// broker has rolled there after earlier records, and those are "lost".
 func TestASplitSegment(t *testing.T) {
 	overflow := With{firstIsGone, Write("2147483648.log", batchtest.OneRecord(1<<31)), Remove(CleanerOffsets)}
 	rows{
@@ -139,12 +146,14 @@ func TestASplitSegment(t *testing.T) {
 	}.check(t, findings)
 }
 
-// If the only excuse for a late beginning is a guess, the state records the offsets as presumably "expired" or "remote".
+// The first segment is gone, although the first leader epoch still begins at 0. If kafsck can only guess that retention or tiering has
+// removed it, it records the offsets as presumably "expired" or "remote", so that they can be compared with other replicas later. ""
+// means that it records no such guess.
 func TestWhichBeginningsAreOnlyPresumed(t *testing.T) {
 	rows{
-		{"a loss has no excuse", "ab|cd", With{firstIsGone}, ""},
-		{"a guess about retention", "ab|cd", With{firstIsGone, After(8 * day)}, "expired 0-1"},
-		{"a guess about tiering with ZooKeeper", "ab|cd", With{firstIsGone, LogStart(1), usesTiering}, "remote 1-1"},
+		{"nothing explains the missing segment, so it is a plain loss", "ab|cd", With{firstIsGone}, ""},
+		{"the default retention of 7 days was due", "ab|cd", With{firstIsGone, After(8 * day)}, "expired 0-1"},
+		{"a broker with ZooKeeper uses tiered storage for some topic", "ab|cd", With{firstIsGone, LogStart(1), usesTiering}, "remote 1-1"},
 		{"with KRaft, tiering isn't presumed, because the metadata can show it", "ab|cd", With{firstIsGone, LogStart(1), Formatted}, ""},
 	}.check(t, func(c *Cluster, d *evidence.Dir) string {
 		switch state := stateOf(c, d, evidence.Known{}); {
@@ -157,8 +166,9 @@ func TestWhichBeginningsAreOnlyPresumed(t *testing.T) {
 	})
 }
 
-// A running broker may be between deleting a segment and writing its epochs, so a late beginning is at first only suspected.
-// "then lost 0-1" means that there is no finding yet, and that this one follows if the suspicion is confirmed.
+// The log begins after its first leader epoch. A running broker may be between deleting a segment and writing its epochs, so a loss is
+// at first only suspected. "then lost 0-1" means that there is no finding yet, and that this error follows if a second look confirms the
+// suspicion. "doubtful" is a warning, and "" means neither a finding nor a suspicion.
 func TestABeginningBesideARunningBroker(t *testing.T) {
 	rows{
 		{"nothing explains the late beginning", "ab|cd", With{firstIsGone, Running}, "then lost 0-1"},
@@ -177,7 +187,8 @@ func TestABeginningBesideARunningBroker(t *testing.T) {
 	})
 }
 
-// A suspected late beginning is confirmed if a later listing of the running broker shows no sign of a deletion by the broker itself.
+// The first segment of a running broker is gone, although the first leader epoch still begins at 0. Each row makes a later change, and
+// lists the files again. The suspected loss is confirmed (true) unless that change shows that the broker itself is deleting records.
 func TestStillBeginsLate(t *testing.T) {
 	for _, row := range []struct {
 		name  string
@@ -223,8 +234,8 @@ func upload(first, last int64, epoch int32) remotelog.Segment {
 	return remotelog.Segment{Offsets: offsets.Span{First: first, Last: last}, Epochs: []statefile.EpochEntry{{Epoch: epoch}}}
 }
 
-// A broker only deletes a local segment of a tiered topic after its upload, so any other missing offsets are lost. Here only the
-// offsets 2 and 3 were uploaded.
+// A broker only deletes a local segment of a tiered topic after its upload. In every row, __remote_log_metadata lists only an upload of
+// the offsets 2 and 3. So those may be missing without a finding (""), and any other missing offsets are lost.
 func TestTheBeginningOfATieredLog(t *testing.T) {
 	rows{
 		{"only the uploaded segment is gone", "~~cd|ef", With{KRaft(0), Remove("2.*"), LogStart(2), Epochs(2)}, ""},
@@ -257,8 +268,8 @@ func TestAnUploadPastTheEnd(t *testing.T) {
 	rows{{"the upload was deleted", "ab", With{KRaft(0)}, ""}}.check(t, withUploads(deleted))
 }
 
-// The commands that read single segments only ask for a proof if another file suggests offsets "before" or "after" the first log.
-// "" means that there is no such suspicion.
+// Proving a loss is expensive, so the commands that read single segments first ask whether any other file suggests missing offsets
+// "before" or "after" the first log. "" means that none does.
 func TestSuspectedGaps(t *testing.T) {
 	onlyIndexes := With{Checkpointed(2), noSnapshots}
 	rows{
@@ -288,8 +299,8 @@ func TestSuspectedGaps(t *testing.T) {
 	})
 }
 
-// A gap after a segment needs no proof if the cleaner has passed it, a log follows, and no file of a segment reaches into it. The result
-// is whether that holds for the offsets 2 and 3.
+// IsLeftByCleaner is a cheap way to rule out a loss. It is "true" for a gap after a segment if the cleaner has passed the gap, a log
+// follows, and no file of a segment reaches into it. Each row asks about the offsets 2 and 3, after the first segment.
 func TestIsLeftByCleaner(t *testing.T) {
 	rows{
 		{"the cleaner has passed the gap", "ab..|<e", nil, "true"},
@@ -305,8 +316,8 @@ func TestIsLeftByCleaner(t *testing.T) {
 	})
 }
 
-// The metadata log has no retention: only a snapshot replaces its first records. Here it begins at 2, and the result is whether a gap
-// before it is suspected.
+// The metadata log has no retention: only a snapshot replaces its first records. Here it has only the segment "cd", and so begins at
+// offset 2. The offsets 0 and 1 may be missing ("true") unless a snapshot covers both.
 func TestAGapBeforeTheMetadataLog(t *testing.T) {
 	beginsAt2 := With{Mkdir(MetadataDir), Rename("2.log", MetadataDir+"/2.log")}
 	rows{
@@ -319,7 +330,8 @@ func TestAGapBeforeTheMetadataLog(t *testing.T) {
 	})
 }
 
-// A log that begins after an offset suggests that a record was written there. The result is whether anything suggests that for 2.
+// HasReached says whether any file suggests that a record was once written at an offset, here 2. A log that begins after that offset is
+// enough. nothingElse removes the other files that could suggest it.
 func TestWhatSuggestsThatOffset2WasWritten(t *testing.T) {
 	nothingElse := With{Checkpointed(None), noSnapshots, noEpochs}
 	rows{
@@ -333,6 +345,8 @@ func TestWhatSuggestsThatOffset2WasWritten(t *testing.T) {
 	})
 }
 
+// GapBefore suspects missing offsets if a leader epoch or an index begins before the first log. Both begin before 2.log, but that isn't
+// the first log, because 0.log has those offsets. So there is no gap.
 func TestOnlyTheFirstLogHasAGapBeforeIt(t *testing.T) {
 	c := Changed(t, "ab|cd")
 	if gap, exists := evidence.GapBefore(firstPartition(c, firstDir(c)), 2); exists {

@@ -108,7 +108,9 @@ func TestWhichDiskHasMoreIDs(t *testing.T) {
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return namesOf(d.DiskWithMoreIDs()) })
 }
 
-// A check lists the log dir of a running broker again to confirm a loss. The earlier listing must not look like a backup of the later one.
+// To confirm a loss, kafsck lists the log dir of a running broker a second time. Both listings have the same broker id and partitions,
+// as a disk and its backup ("twins") do. They are one directory, so the later listing must have no twin, and must count as a log dir of
+// the broker.
 func TestALaterListingReplacesTheEarlierOne(t *testing.T) {
 	c := Changed(t, "a")
 	earlier := c.Open().Dirs()

@@ -76,7 +76,8 @@ func accountOf(t *testing.T, logDir string) *evidence.PartitionState {
 }
 
 // In the files of a real broker, offsets are missing if any other file proves them, unless they were deleted on purpose. Each row
-// expects the first and the last missing offset. The first batch of the newest segment has the offsets 1800 to 1808.
+// expects the first and the last missing offset. The first batch of the newest segment has the offsets 1800 to 1808. The log has five
+// segments of 450 offsets each, 0 to 2249, and is checked a month after a clean shutdown.
 func TestWhatACapturedLogLacks(t *testing.T) {
 	newest := "00000000000000001800"
 	// cut truncates the newest log after its first batch, and removes the named evidence of the rest.
@@ -152,8 +153,9 @@ func TestWhatACapturedLogLacks(t *testing.T) {
 	}
 }
 
-// Only a rising timestamp gets a time entry, so a short .timeindex doesn't speak against
-// the .index of a log that was cut.
+// The segment 450 of a real broker is cut after its first batch. Compaction could explain that, because the cleaner has reached 1800,
+// but the .index still has later offsets, which proves one loss. A .timeindex that matches the short log doesn't disprove it, because a
+// broker only adds a time entry when the timestamp rises.
 func TestACutCompactedLogIsALossWhateverItsTimeIndex(t *testing.T) {
 	dir := many(t)
 	mark(t, dir, "cleaner-offset-checkpoint", 1800)

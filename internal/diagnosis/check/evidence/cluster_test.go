@@ -78,8 +78,8 @@ func TestWhichMetadataDescribesALogDir(t *testing.T) {
 // namedMetadata is --metadata.
 var namedMetadata = Do(func(c *Cluster) { c.Options.Metadata = c.Path(".") })
 
-// The metadata log is never compacted, so any offset that no snapshot covers must be there. "gap 2-3" is missing before or between
-// its segments, and "lost 2-2" at its end.
+// The picture is the metadata log. It is never compacted, so any offset that no snapshot covers must be there. "gap 2-3" is missing
+// before or between its segments, "lost 2-2" at its end, and "" means that nothing is missing.
 func TestWhatAMetadataLogLacks(t *testing.T) {
 	metadata := With{Formatted, Rename("t-0", MetadataDir), Checkpointed(None)}
 	snapshot := func(end int64) Change { return With{metadata, MetadataSnapshot(end, nil)} }
@@ -110,8 +110,8 @@ func TestWhatAMetadataLogLacks(t *testing.T) {
 	})
 }
 
-// A controller without quorum-state exits if another voter names it as the leader (KafkaRaftClient.maybeTransition). The result has
-// the findings about node 0, which lacks that file.
+// A controller without quorum-state exits if another voter names it as the leader (KafkaRaftClient.maybeTransition), so the missing file
+// is then an error. Node 0 is one of three voters, and lacks that file. Voters writes a quorum-state whose leader is the first id.
 func TestAControllerThatHasForgottenItsLeadership(t *testing.T) {
 	forgetful := With{KRaft(0), Config(oneOfThree, "0")}
 	laterEpoch := Append(MetadataLog, batchtest.NewBatch(4, 1, batchtest.Record{Value: []byte{1, 20, 0, 0}}).WithEpoch(2).Encode())
@@ -202,8 +202,9 @@ func TestWhatShowsThatANodeHasRun(t *testing.T) {
 	})
 }
 
-// The result has three counts of the broker's log dirs: all that the metadata knows, those of them that weren't given, and those that
-// the operator should still give, according to log.dirs or the metadata. "unknown" means that neither source lists the log dirs.
+// The result has three counts of the broker's log dirs: all that the metadata knows, those of them that weren't given to kafsck, and
+// those that the operator should still give, according to log.dirs or the metadata. So "2 1 1" is two known disks, of which one wasn't
+// given and is asked for. "unknown" means that neither source lists the log dirs.
 func TestCountingDisks(t *testing.T) {
 	twoDisks := With{KRaft(0), Register(0, "0", "b"), Topic("u", 0), OnDisk("u", "b")}
 	rows{
@@ -239,8 +240,9 @@ func TestWhenTheOperatorMustChooseAmongLogDirs(t *testing.T) {
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.IsBrokerUnclear()) })
 }
 
-// The digest of another machine has only a summary of its metadata. That keeps the voters and the settings that explain missing
-// offsets, but not compression.type. A newer summary is enough to show that t-0 was moved to another broker.
+// kafsck scrub --digest writes a summary of the metadata for use on other machines. It keeps the voters and the two settings that
+// explain missing offsets, but not compression.type. Node 1's summary is newer than broker 0's metadata, and assigns t-0 to broker 1. So
+// the copy of t-0 on broker 0 gets the note for a partition that was moved on purpose (retired).
 func TestASummaryOfTheMetadata(t *testing.T) {
 	other := Changed(t, "a", KRaft(1), Voters(0, 1), Topic("u", 0), TopicConfig("retention.ms", "5"), TopicConfig("remote.storage.enable", "true"), TopicConfig("compression.type", "zstd"))
 	data, err := json.Marshal(firstDir(other).Cluster.Summary())
@@ -287,8 +289,8 @@ func TestTwins(t *testing.T) {
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return namesOf(d.Twins()...) })
 }
 
-// Only other files show that a metadata log was longer. KRaft writes the offsets 0 to 3. The result is "current" if nothing is
-// missing, and otherwise the finding.
+// Only other files, such as the leader epochs, show that a metadata log was once longer. KRaft(0) writes the offsets 0 to 3, and the
+// epoch line "2 6" says that epoch 2 began at offset 6. The result is "current" if nothing is missing, and otherwise the finding.
 func TestTheLostEndOfAMetadataLog(t *testing.T) {
 	rows{
 		{"the log is complete", "a", With{KRaft(0), metadataEpochs("1 0")}, "current"},
@@ -309,8 +311,9 @@ func metadataEpochs(lines ...string) Change {
 // withoutMetadataSegments leaves a metadata directory that has been in use, but has no log.
 var withoutMetadataSegments = With{metadataEpochs("1 0"), Remove(MetadataLog)}
 
-// A node refuses to start if its first segment begins after its newest snapshot (KafkaMetadataLog.recoverSnapshots). Both rows have
-// a gap, and the result shows whether its finding says that the node "does not start".
+// A node refuses to start if its first segment begins after its newest snapshot (KafkaMetadataLog.recoverSnapshots). The picture is a
+// metadata log without snapshots. Both rows lack the offsets 0 and 1, but an empty 0.log still begins at 0, so only the first finding
+// says that the node "does not start".
 func TestWhichGapAtTheStartOfAMetadataLogStopsANode(t *testing.T) {
 	metadata := Rename("t-0", MetadataDir)
 	rows{
@@ -340,7 +343,8 @@ func brokerConfig(node, name, value string) Change {
 	return Metadata(record)
 }
 
-// The metadata shows which other brokers have a replica of t-0. The result lists their ids.
+// The metadata shows which brokers other than broker 0 have a replica of t-0, and the result lists their ids. The arguments of KRaft are
+// the replicas.
 func TestTheOtherReplicasOfAPartition(t *testing.T) {
 	rows{
 		{"two other brokers have a replica", "a", With{KRaft(1, 0, 2)}, "[1 2]"},

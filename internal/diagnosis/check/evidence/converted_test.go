@@ -69,8 +69,9 @@ func TestWhichFindingsANewerKafkaMayCause(t *testing.T) {
 	}
 }
 
-// A conversion explains the findings about the bytes of a converted batch, and about the indexes of its log. Only the second of three
-// batches has a line feed, which has become CR LF, so that batch is now one byte longer than size.
+// Copying a log as text turns LF into CR LF. That explains the findings about the bytes of a changed batch and about the indexes of its
+// log, but none about other batches or logs. Of three batches of the same size, only the second has a line feed. It has grown by one
+// byte, and so occupies the positions from size to 2*size inclusive.
 func TestWhichDamageAConversionExplains(t *testing.T) {
 	segment := batchtest.NewSegment(0)
 	for offset, value := range []string{"xxx", "x\ny", "zzz"} {
@@ -92,8 +93,8 @@ func TestWhichDamageAConversionExplains(t *testing.T) {
 	}
 }
 
-// A conversion is ruled out once it has failed to explain the first three damaged places. The result has the offsets of the
-// converted batch, or is "" if it isn't recognized.
+// kafsck stops looking for converted line endings once they have failed to explain the first three damaged places of a log. Each row has
+// one converted batch among batches with other damage. The result has its offsets, or is "" if it isn't recognized.
 func TestAConversionBesideOtherDamage(t *testing.T) {
 	const converted, damaged = "x\ny", "good"
 	places := func(values ...string) With {

@@ -43,9 +43,9 @@ var (
 	wholeBroker = Do(func(c *Cluster) { c.Options.ConfigDirs = true })
 )
 
-// A KRaft node refuses a log dir without meta.properties. With ZooKeeper, the broker writes that file.
-// In this file, a result is the severity and the code of each finding, or "" for none. A warning means that the files don't prove the
-// mismatch, and "b: " that the finding is about the log dir b.
+// A KRaft node refuses a log dir without meta.properties, whereas a broker with ZooKeeper writes that file. The finding is a warning if
+// the files don't prove that startup fails. "b: " marks a finding about the second log dir, b, and "" means no finding. single is the
+// only node of a KRaft cluster, and unused removes the checkpoints that show that a broker has run.
 func TestAnUnformattedLogDir(t *testing.T) {
 	const unformatted = "log-dir-unformatted"
 	rows{
@@ -121,7 +121,8 @@ func TestTheIDsOfALogDir(t *testing.T) {
 }
 
 // A broker doesn't start with two log dirs whose meta.properties conflict. That is an error if there is evidence that one broker is
-// going to use both, and otherwise a warning, because they may be two fixtures, or a disk and its backup.
+// going to use both, and otherwise a warning, because they may be two fixtures, or a disk and its backup. "b: " or "1: " names the log
+// dir with the finding, unless that is the first one.
 func TestLogDirsThatABrokerCantUseTogether(t *testing.T) {
 	const conflict = "meta-properties-conflict"
 	inC, inX := Meta("version=0 broker.id=0 cluster.id=c"), Meta("version=0 broker.id=0 cluster.id=x")
@@ -150,7 +151,9 @@ func TestLogDirsThatABrokerCantUseTogether(t *testing.T) {
 	}.check(t, mismatches)
 }
 
-// If a disk is missing or was wiped, the broker recreates its partitions without any records, so that is an error.
+// If a disk is missing or was wiped, the broker recreates its partitions without any records, so that is an error. In hadB, the only
+// node of a KRaft cluster has registered the disks 0 and b, and its metadata puts u-0 on b. The last arguments of Config are log.dirs. A
+// prefix such as "new: " names the log dir with the finding, unless that is 0.
 func TestDisksThatAreMissing(t *testing.T) {
 	const missing = "error log-dir-missing"
 	hadB := With{single, Register(0, "0", "b"), Topic("u", 0), OnDisk("u", "b")}
@@ -191,7 +194,9 @@ func TestDisksThatAreMissing(t *testing.T) {
 // inner makes a subdirectory look like a log dir.
 func inner(name string) Change { return Write(name+"/meta.properties", "version=0\nbroker.id=0\n") }
 
-// log.dirs must name each log dir itself, exactly once, and no log dir may contain another one.
+// log.dirs must name each log dir itself, exactly once, and no log dir may contain another one. The last arguments of Config are
+// log.dirs, and inner puts a meta.properties into a subdirectory. "b: " marks a finding about the second log dir, b, and "" means no
+// finding.
 func TestMistakesInLogDirs(t *testing.T) {
 	const wrong = "error log-dirs-wrong"
 	rows{
@@ -256,7 +261,8 @@ func TestLookInto(t *testing.T) {
 	})
 }
 
-// The configuration, the release and the log dir must agree on ZooKeeper or KRaft.
+// The configuration, the release and the log dir must agree on ZooKeeper or KRaft. The log dir is from a broker with ZooKeeper, unless
+// single makes it that of the only node of a KRaft cluster. onlyVoter and onlyBroker are KRaft configurations, and "" means no finding.
 func TestTheModeOfALogDir(t *testing.T) {
 	const mismatch = "mode-mismatch"
 	withID := Meta("version=0 broker.id=0 directory.id=" + DiskID("0").String())
@@ -278,8 +284,9 @@ func TestTheModeOfALogDir(t *testing.T) {
 	}.check(t, mismatches)
 }
 
-// A controller that starts without its metadata log knows no topics. That is an error for the only controller, and a warning if
-// another voter or another disk may have the log. A node that is only a broker fetches the log again.
+// A controller that starts without its metadata log knows no topics. That is an error for the only controller, and a warning if another
+// voter or another disk may have the log. A node that is only a broker fetches the log again. Formatted alone is a KRaft log dir without
+// a metadata log, and "" means no finding.
 func TestAMissingMetadataLog(t *testing.T) {
 	const missing, misplaced = "metadata-log-missing", "error metadata-log-misplaced"
 	bootstrap := Write("bootstrap.checkpoint", cluster.AppendCheckpoint(nil, 0, 1, []cluster.Record{cluster.FeatureRecord("metadata.version", 21)}))
@@ -331,7 +338,9 @@ func TestAMissingMetadataLog(t *testing.T) {
 	}.check(t, mismatches)
 }
 
-// A node can only rejoin its quorum if its configuration, quorum-state and directory id agree with the recorded voters.
+// A node can only rejoin its quorum if its configuration, quorum-state and directory id agree with the recorded voters. single has
+// recorded node 0 as the only voter, and onlyVoter configures the same. oneMore configures the voters 0 and 1, and oneOfThree 0, 1 and
+// 2. "" means no finding.
 func TestTheQuorumOfAController(t *testing.T) {
 	const mismatch = "quorum-mismatch"
 	const dynamic = "process.roles=broker,controller node.id=0 controller.quorum.bootstrap.servers=h:1"
@@ -397,8 +406,9 @@ func TestTheReleaseOfANode(t *testing.T) {
 	}.check(t, mismatches)
 }
 
-// Since Kafka 4.1, the cleaner's thread dies if the cleaner-offset-checkpoint files of two log dirs have a line for one partition. So
-// a line on a disk without its partition is an error if the other disk has a line too, or will get one. t-0 is on the first disk.
+// Since Kafka 4.1, the cleaner's thread dies if the cleaner-offset-checkpoint files of two log dirs have a line for one partition. So a
+// line on a disk without its partition is an error if the other disk has a line too, or will get one. t-0 is on the first disk. It has a
+// line there if the picture has "<", and line gives it one on the disk b. "b: " marks a finding about b.
 func TestSurplusCleanerLines(t *testing.T) {
 	const surplus = "b: error cleaner-offset-left-behind"
 	line := secondKRaftDisk(CleanedTo(1), Stopped)
@@ -522,6 +532,8 @@ func TestRecordsThatApacheKafkaCantRead(t *testing.T) {
 	}.check(t, mismatches)
 }
 
+// If the metadata log has lost all its segments, but a snapshot is left, the node would start from the older state in that snapshot.
+// MetadataGoesBack is only "true" if both conditions hold.
 func TestANodeWithoutMetadataSegmentsGoesBackToASnapshot(t *testing.T) {
 	rows{
 		{"the segments are gone, and a snapshot is left", "a", With{single, MetadataSnapshot(2, nil), withoutMetadataSegments}, "true"},
@@ -530,8 +542,8 @@ func TestANodeWithoutMetadataSegmentsGoesBackToASnapshot(t *testing.T) {
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return fmt.Sprint(d.MetadataGoesBack()) })
 }
 
-// The finding about a missing disk names the partitions that have no other replica. The result has the phrases that the finding
-// contains, from "log.dirs has no disk with the directory.id …, including the only replica of t-0".
+// The metadata puts t-0 on the disk b, which log.dirs lacks. The finding always says that log.dirs "has no disk" with that directory id.
+// It adds that the disk had "the only replica of t-0" if no other broker has one. The result has the phrases that it contains.
 func TestAMissingDiskNamesItsOnlyReplicas(t *testing.T) {
 	onB := func(replicas ...int32) Change {
 		disks := []cluster.UUID{DiskID("b"), DiskID("1")}[:len(replicas)]
@@ -545,6 +557,8 @@ func TestAMissingDiskNamesItsOnlyReplicas(t *testing.T) {
 	})
 }
 
+// After it has freed space, a repair calls Room with the path of a disk that was full. Here the log dir has no free block, so Room
+// returns a finding for its path, and none for another path.
 func TestRoomRepeatsTheCheckOfOneDisk(t *testing.T) {
 	c := Changed(t, "a")
 	c.Options.Space = func(string) (logdir.Space, error) { return logdir.Space{Size: 1 << 30, Block: 4096}, nil }
@@ -577,8 +591,8 @@ func TestTheFindingAboutAFullDisk(t *testing.T) {
 	})
 }
 
-// If a volume is mounted one level too high, the inner directory is the real log dir. That is assumed ("true") if the outer one has no
-// topic of its own.
+// If a volume is mounted one level too high, the real log dir is a subdirectory, which inner marks with a meta.properties. kafsck
+// assumes that mistake ("true") if the outer directory has no topic of its own.
 func TestWhenANestedLogDirIsTheRealOne(t *testing.T) {
 	rows{
 		{"the outer log dir has a topic", "a", With{inner("data")}, "false"},
@@ -603,9 +617,9 @@ func TestWhatShowsThatALogDirIsACopy(t *testing.T) {
 	})
 }
 
-// The partitions are on the disk b, and the first log dir still has their lines. The message says either that the "next compaction"
-// adds a line in b, or that this checkpoint lists the partition "and so does" the one in b. For several lines, it adds "it has 2 such
-// lines". The result has those of the phrases that it contains.
+// t-0 was moved to the disk b, but the first log dir still lists it in its cleaner-offset-checkpoint. The message says either that the
+// "next compaction" adds a second line in b, or that this checkpoint lists the partition "and so does" the one in b. For several
+// partitions, it adds "it has 2 such lines". The result has those of the phrases that it contains.
 func TestTheMessageAboutSurplusCleanerLines(t *testing.T) {
 	moved := With{single, compacted, gone, CleanedTo(1)}
 	rows{
@@ -617,8 +631,9 @@ func TestTheMessageAboutSurplusCleanerLines(t *testing.T) {
 	})
 }
 
-// The feature that needs the newest release comes first, because it tells the operator what to install. The result has the phrases
-// that the message contains.
+// The cluster has the metadata.version of Kafka 3.9, which Kafka 3.8 can't use. If the release lacks several features, one message names
+// them all. The feature that needs the newest release comes first, because it tells the operator what to install. The result has the
+// phrases that the message contains.
 func TestOneFindingNamesAllFeaturesThatAReleaseLacks(t *testing.T) {
 	rows{
 		{"the release lacks one feature", "a", With{single, Release(3, 8)}, "can't use metadata.version"},
@@ -628,7 +643,9 @@ func TestOneFindingNamesAllFeaturesThatAReleaseLacks(t *testing.T) {
 	})
 }
 
-// The broker has moved t-0 to the first log dir after that was listed, so the line belongs there.
+// The cleaner-offset-checkpoint files of both disks list t-0, but only the disk b has its directory, so the first disk's line is
+// surplus. If the directory appears on the first disk after that was listed, the running broker has just moved the partition there
+// together with its line, which then isn't reported.
 func TestACleanerLineMayArriveWithItsPartition(t *testing.T) {
 	c := Changed(t, "a<", single, gone, secondKRaftDisk(Has("t-0", "a<")), Running)
 	d := firstDir(c)

@@ -20,9 +20,8 @@ var thinned = With{Write("0.log", batchtest.EmptyBatch(0, 1, 1000).Encode()), Em
 func peer(node int, changes ...Change) Change { return Broker(node, "a", Formatted, With(changes)) }
 
 // In a topic that isn't compacted, a gap between two segments is a loss, unless the topic may have been compacted earlier, or a repair
-// has accepted the gap.
-// In this file, "lost 2-3" is a proven loss of the offsets 2 to 3, "uncertain" is a note that they may be lost, "doubtful" is that
-// note as a warning, and "" means no finding.
+// has accepted the gap. "lost 2-3" is a proven loss of the offsets 2 to 3, "uncertain" is a note that they may be lost, "doubtful" is
+// that note as a warning, and "" means no finding. A placeholder is the empty batch that a repair writes after a gap.
 func TestAGapInATopicThatIsNotCompacted(t *testing.T) {
 	rows{
 		// Only the offsets from the log start on count.
@@ -71,6 +70,8 @@ func placeholderAt(base int64) Change {
 }
 
 // In a compacted topic, a gap is only a loss if no cleaner can have made it. A topic whose policy is unknown is treated the same way.
+// "lost 2-3" is an error about those offsets, "uncertain" a note that they may be lost, and "" means no finding. peer adds the log dir
+// of another broker.
 func TestAGapInACompactedTopic(t *testing.T) {
 	alone, replicated := With{KRaft(0), compacted}, With{KRaft(0, 1), compacted}
 	rows{
@@ -110,8 +111,9 @@ func TestAGapInACompactedTopic(t *testing.T) {
 	}.check(t, findings)
 }
 
-// The cleaner writes its checkpoint only after it has replaced the segments. So a gap above the checkpoint is normal ("") if the files
-// show that the cleaner has got further.
+// The only replica of a compacted topic has normally lost the offsets of a gap above the cleaner's checkpoint ("lost 2-3"). But the
+// cleaner writes that checkpoint only after it has replaced the segments, so there is no finding ("") if the files show that it has got
+// further. An inner gap is one between two batches of a segment.
 func TestAGapAboveTheCleanersCheckpoint(t *testing.T) {
 	alone := With{KRaft(0), compacted}
 	rows{
@@ -135,8 +137,9 @@ func TestAGapAboveTheCleanersCheckpoint(t *testing.T) {
 	}.check(t, findings)
 }
 
-// A jump in a producer's sequence numbers after a gap proves a loss, but only if the segment has no snapshot, which is better
-// evidence.
+// The offsets 2 and 3 are missing above the cleaner's offset. That alone is "uncertain", because a follower may have copied the gap from
+// its leader. Known.SequenceJumps tells the check that a producer's sequence numbers jump in 4.log, after the gap. That proves a loss,
+// but only if the segment has no producer snapshot, which is better evidence.
 func TestAJumpInAProducersSequence(t *testing.T) {
 	rows{
 		{"without a snapshot, as before Kafka 2.8", "ab<..|ef", With{noSnapshots}, "lost 2-3"},
@@ -147,7 +150,8 @@ func TestAJumpInAProducersSequence(t *testing.T) {
 }
 
 // The cleaner only removes a marker after the records of its transaction. So even below the cleaner's offset, a gap is a loss if a
-// transaction has its records before the gap, and has ended in it.
+// transaction has its records before the gap, and has ended in it. Each row deletes the second segment. "lost 2-3" is an error about its
+// offsets, and "" means that compaction may explain them.
 func TestAMarkerInAGap(t *testing.T) {
 	rows{
 		// The snapshot after the gap shows whether a transaction has ended there.
@@ -198,8 +202,9 @@ func TestAnEmptyLogEndsInTheTransactionsOfItsSnapshot(t *testing.T) {
 	})
 }
 
-// Without the topic's settings, a gap of whole segments may be a loss or the result of compaction. It is in doubt unless something
-// shows compaction, or another finding covers it. The result has the offsets in doubt, or "" for none.
+// Without the topic's settings, a gap of whole segments may be a loss or the result of compaction. It is in doubt, and gets a warning,
+// unless something shows compaction, or another finding covers it. The result has the offsets in doubt, or "" for none. Such gaps are
+// only reported if Known.Doubts asks for them.
 func TestGapsInDoubt(t *testing.T) {
 	rows{
 		// An empty log counts as a missing one.
@@ -260,9 +265,9 @@ func TestUnexplainedGaps(t *testing.T) {
 	})
 }
 
-// In a compacted log, a renamed segment looks like compaction as soon as its indexes are gone. So a file such as 2.log.1 is listed if
-// it fits into a gap that is no proven loss. The result has the offsets that each such file may have, and "or an old copy" if the
-// cleaner may have made the gap.
+// In a compacted log, a renamed segment looks like compaction as soon as its indexes are gone. So a file such as 2.log.1, which renamed
+// makes of 2.log, is listed if it fits into a gap that is no proven loss. The result has the offsets that each such file may have, and
+// "or an old copy" if the cleaner may have made the gap. "" means that no file is listed.
 func TestLogsInGaps(t *testing.T) {
 	renamed := With{Suffix(".1", "2.log"), Remove("2.*index")}
 	rows{
@@ -301,6 +306,8 @@ func TestLogsInGaps(t *testing.T) {
 	})
 }
 
+// The zero value of OpenTransactions is a nil map, which Add must allocate. After one transactional batch without a marker, it has one
+// open transaction.
 func TestOpenTransactionsNeedNoConstructor(t *testing.T) {
 	c := Changed(t, "A")
 	var open evidence.OpenTransactions
@@ -310,7 +317,8 @@ func TestOpenTransactionsNeedNoConstructor(t *testing.T) {
 	}
 }
 
-// The proof of a missing marker names the offset at which the transaction begins, and there is only a proof ("" is none) for a gap.
+// A transaction has the offsets 1 and 2, and the next producer snapshot shows that it is over. If the segment with its marker is gone,
+// that proves a loss, and the evidence says where the transaction begins. If no offset is missing, there is no proof ("").
 func TestTheProofOfAMissingMarker(t *testing.T) {
 	rows{
 		{"the transaction has two batches before the gap", "aBC|+|e", With{Remove("3.*")}, "begins at offset 1"},
@@ -320,7 +328,8 @@ func TestTheProofOfAMissingMarker(t *testing.T) {
 	})
 }
 
-// The warning belongs to the first batch after the gap. The result is its file and its byte position, which is -1 for an empty log.
+// The offsets 2 and 3 are missing, and nothing shows whether the topic is compacted, so Known.Doubts gives the warning offset-gap. It
+// points at the first batch after the gap. The result is its file and its byte position, which is -1 for an empty log.
 func TestWhereAGapInDoubtIsReported(t *testing.T) {
 	rows{
 		{"a batch follows the gap", "ab..|e", nil, "0/t-0/4.log at 0"},

@@ -17,9 +17,7 @@ import (
 func tornBatch(offset int64) []byte { return batchtest.OneRecord(offset)[:65] }
 
 // The end of a log is lost if another file names offsets past it. In most rows, the log ends before offset 2, and only the file in the
-// row's name has later offsets.
-// In this file, "lost 2-3" is a proven loss of the offsets 2 to 3, "uncertain" is a note that they may be lost, and "" means no
-// finding.
+// row's name has later offsets. "lost 2-3" is a proven loss of the offsets 2 to 3, and "" means no finding.
 func TestWhatProvesALostEnd(t *testing.T) {
 	cut := With{Cut(2), Checkpointed(2)}
 	rows{
@@ -40,8 +38,9 @@ func TestWhatProvesALostEnd(t *testing.T) {
 	}.check(t, findings)
 }
 
-// A checkpoint past the end of the log proves a loss after a clean shutdown. After a crash, the loss is uncertain if the checkpoint
-// may be older than a truncation, or than the topic.
+// A checkpoint past the end of the log proves a loss after a clean shutdown. After a crash, the loss is uncertain if the checkpoint may
+// be older than a truncation, or than the topic. "lost 2-3" is an error about those offsets, "uncertain" a note that they may be lost,
+// and "" means no finding. The arguments of KRaft are the replicas, beginning with the leader.
 func TestCheckpointsPastTheEnd(t *testing.T) {
 	namesake := Mkdir("t-0" + Deleting)
 	unclean := TopicConfig("unclean.leader.election.enable", "true")
@@ -95,7 +94,9 @@ func leadsInEpoch(epoch int32, replicas ...int32) Change {
 	return State(cluster.Partition{Replicas: replicas, ISR: replicas, Leader: replicas[0], LeaderEpoch: epoch})
 }
 
-// If a running broker's high watermark was read before its log, no append can explain one past the end, so it proves a loss.
+// A running broker's checkpoint past the end of a log normally proves nothing (""), because the broker may have appended since the log
+// was read. Known.WatermarkReadFirst says that the high watermarks were read before the log, so that one past the end proves a loss. It
+// says nothing about the recovery points.
 func TestAHighWatermarkThatWasReadBeforeTheLog(t *testing.T) {
 	rows{
 		{"the high watermark is past the end", "ab", With{HighWatermark(3), Running}, "lost 2-2"},
@@ -106,8 +107,8 @@ func TestAHighWatermarkThatWasReadBeforeTheLog(t *testing.T) {
 	})
 }
 
-// A leader epoch past the end proves a loss, with two exceptions, because a follower records the epochs of a fetch before it appends
-// the batches.
+// The log ends before offset 2 or earlier, but a leader epoch begins at 4, which proves that the offsets in between are "lost". In two
+// cases that is only a note ("uncertain"), because a follower records the epochs of a fetch before it appends the batches.
 func TestALeaderEpochPastTheEnd(t *testing.T) {
 	epoch := Epochs(0, 4)
 	rows{
@@ -129,7 +130,8 @@ func TestALeaderEpochPastTheEnd(t *testing.T) {
 }
 
 // A producer snapshot past the end proves a loss, because a truncation removes such snapshots. With the formats v0 and v1, a follower
-// keeps them, so a snapshot without producers is uncertain if the log may have had such a format.
+// keeps them, so a snapshot without producers is uncertain if the log may have had such a format. Each row adds 4.snapshot, which is
+// either empty or has a producer, and Legacy rewrites the log in the format v1.
 func TestASnapshotPastTheEnd(t *testing.T) {
 	empty := Write("4.snapshot", batchtest.Snapshot())
 	const afterTwoMessages = 70 // bytes
@@ -149,8 +151,9 @@ func TestASnapshotPastTheEnd(t *testing.T) {
 	}.check(t, findings)
 }
 
-// An index entry past the end of its log proves a loss, unless other files confirm that end. The index then probably belongs to
-// another segment, as after a mix-up during a restore. In most rows, the index's only entry is for offset 5.
+// An index entry past the end of its log proves a loss, unless other files confirm that end. The index then probably belongs to another
+// segment, as after a mix-up during a restore. In most rows, the index's only entry is for offset 5. "lost 2-5" is an error about those
+// offsets, and "" means that no loss is reported.
 func TestAnIndexPastTheEnd(t *testing.T) {
 	const batchSize = 573 // bytes
 	index := Write("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 5, Position: 9000}))
@@ -263,7 +266,8 @@ func TestWhereALossBegins(t *testing.T) {
 	})
 }
 
-// An unreadable log is an error of the run, and no loss. The result is whether there was an error, followed by the findings, if any.
+// If a log can't be read, the check returns an error ("true"), and must not report its offsets as lost. Any finding would follow the
+// space in the result.
 func TestAnUnreadLogProvesNoLoss(t *testing.T) {
 	rows{
 		{"the log can be read", "ab|cd", nil, "false "},
@@ -296,7 +300,8 @@ func TestALossMayBeInALogThatCantBeListed(t *testing.T) {
 	})
 }
 
-// If the newest log isn't the file to which its broker appends, that is a loss once it is confirmed, and a warning until then.
+// If somebody has replaced the newest log, a running broker still appends to the deleted file, and those records are gone when it stops.
+// That is the error records-missing ("lost") once it is confirmed, and the warning records-uncertain ("doubtful") until then.
 func TestTheFindingAboutAReplacedLog(t *testing.T) {
 	for isConfirmed, want := range map[bool]string{true: "lost", false: "doubtful"} {
 		if got := describe([]finding.Finding{evidence.ReplacedLogFinding("0.log", isConfirmed)}); got != want {
@@ -305,8 +310,9 @@ func TestTheFindingAboutAReplacedLog(t *testing.T) {
 	}
 }
 
-// A check that has already read a log passes its map on, so that the file isn't read again. Here the file is complete, but the map
-// lacks offset 1.
+// A command that has already read a log passes its summary of the batches in Known.Maps, so that the file isn't read again. Here 0.log
+// has the offsets 0 and 1, but the summary is that of a log with only offset 0. Offset 1 is reported as lost, which shows that the
+// summary was used instead of the file.
 func TestAKnownMapReplacesTheFile(t *testing.T) {
 	short := Changed(t, "a")
 	c := Changed(t, "ab")

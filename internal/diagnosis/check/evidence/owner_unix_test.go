@@ -71,8 +71,8 @@ func TestThePermissionsThatABrokerNeeds(t *testing.T) {
 	}.check(t, func(c *Cluster, d *evidence.Dir) string { return findings(c, d) + mismatches(c, d) })
 }
 
-// Without --user, the owner of the checkpoints is the user who last ran the broker. Root owns the log of t-0, so that user can't write
-// it. That is an error, unless the log dir looks like a copy.
+// Without --user, kafsck takes the owner of the checkpoints for the user who last ran the broker. The test pretends that this is the
+// user kafka, and that only root may write the log of t-0. That is an error, unless the log dir looks like a copy ("").
 func TestGuessingTheBrokersUser(t *testing.T) {
 	for _, row := range []struct {
 		name        string
@@ -159,7 +159,8 @@ func TestInferredUser(t *testing.T) {
 	}.check(t, func(_ *Cluster, d *evidence.Dir) string { return names[d.Owner().UID] + ":" + names[d.Owner().GID] })
 }
 
-// A denial is only an error if neither the user nor its groups are a guess. Otherwise it is a warning.
+// A denial is only an error if neither the user nor its groups are a guess. Otherwise it is a warning. Without --user, kafsck infers
+// both from the owners of the files. In every row, the user kafka at first owns all files, and "" means no finding.
 func TestAccessOfAnInferredUser(t *testing.T) {
 	const denied, mayBeDenied = "error owner-mismatch", "warning owner-mismatch"
 	ofKafka := ownedBy(kafka, kafka)
@@ -188,6 +189,8 @@ func restoredByRoot(name string) Change { return chown(name, root, root, 0o755) 
 // checkpointsOfRoot leaves nothing that shows which user has last run the broker.
 var checkpointsOfRoot = With{restoredByRoot(HighWatermarks), restoredByRoot(RecoveryPoints), restoredByRoot(LogStarts)}
 
+// Root owns the checkpoints, so kafsck can only guess from the other files that the broker runs as the user kafka. That user can't write
+// 0.log, which a guess normally leaves unreported. Known.ReportUnverified asks for such findings, so there is a warning.
 func TestAccessOfAGuessedUserIsCheckedOnRequest(t *testing.T) {
 	c := Changed(t, "a", ownedBy(kafka, kafka), checkpointsOfRoot, restoredByRoot("0.log"))
 	if got := describe(stateOf(c, firstDir(c), evidence.Known{ReportUnverified: true}).Findings); got != "warning owner-mismatch" {
@@ -195,6 +198,8 @@ func TestAccessOfAGuessedUserIsCheckedOnRequest(t *testing.T) {
 	}
 }
 
+// If --user names an account without groups, its groups are looked up on this machine. Root exists everywhere, and has at least its
+// primary group.
 func TestANamedAccountHasItsGroups(t *testing.T) {
 	if user, err := evidence.ParseUser("root"); err != nil || len(user.Groups) == 0 {
 		t.Errorf("got %v, %v", user, err)

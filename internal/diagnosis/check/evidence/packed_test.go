@@ -5,7 +5,9 @@ import (
 	"time"
 )
 
-// An archive of a running broker may lack a segment because retention deleted it during the copy. want is whether that is possible.
+// An archive of a running broker may lack a segment because retention deleted it during the copy, and want is whether that is possible.
+// closed means that a later segment has its log, oldest that no earlier one has, and shortened that the broker has deleted records of
+// this log before. With topicKnown, only the broker's defaults are unknown.
 func TestWhichSegmentsRetentionMayHaveTakenDuringACopy(t *testing.T) {
 	const day = 24 * time.Hour
 	assumed := Retention{Deletes: true, Ms: (7 * day).Milliseconds(), Bytes: -1}
@@ -55,7 +57,8 @@ func TestWhichSegmentsRetentionMayHaveTakenDuringACopy(t *testing.T) {
 	}
 }
 
-// Retention has certainly deleted a segment if it was the oldest one, and the topic is tiered or a known limit was reached.
+// An archive of a running broker lacks a segment. Retention has certainly deleted it (true) if it was the oldest one, and the topic is
+// tiered or a known limit was reached. A limit without BytesKnown or MsKnown is only assumed.
 func TestWhichSegmentsRetentionHasCertainlyTaken(t *testing.T) {
 	bySize := Retention{Deletes: true, Ms: -1, Bytes: 1000, BytesKnown: true}
 	for name, c := range map[string]struct {

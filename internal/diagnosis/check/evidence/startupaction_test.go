@@ -94,9 +94,10 @@ func TestWhichDirectoriesBecomeStrays(t *testing.T) {
 	}.check(t, findings)
 }
 
-// Broker 0 has t-0 and u-0, but the newer metadata of node 1 doesn't assign t-0 to it. t-0 is retired if the cluster has deleted or
-// moved it, a stray if that can't be so, and a warning if that is unknown.
-// A snapshot has only the resulting state, and so may hide a deletion. Its number is its end offset, and "on" maps topics to brokers.
+// Broker 0 has t-0 and u-0, but the newer metadata of node 1 doesn't assign t-0 to it. That is a note (retired) if the cluster has
+// deleted or moved t-0, an error (stray) if that can't be so, and a warning if it is unknown. own and newer write the snapshots of
+// broker 0 and node 1, which have only the resulting state, and so may hide a deletion. Their end offset is 10 for own, and the first
+// argument for newer. "on" maps topics to brokers.
 func TestRetiredOrLost(t *testing.T) {
 	type on = map[string]int32
 	own := func(topics on) Change { return With{Formatted, neighbor, MetadataSnapshot(10, topics)} }
@@ -242,8 +243,9 @@ func TestWhichDuplicateHasTheFinding(t *testing.T) {
 	})
 }
 
-// Somebody has moved t-0 by hand from the disk b, whose checkpoint still has its log start offset 2, so deleted records come back. The
-// line may also be of a deleted topic, so it needs confirmation.
+// Somebody has moved t-0 by hand from the disk b, whose checkpoint still has its log start offset 2. The broker won't find that line,
+// and serves deleted records again, which is an error. The line may also be of a deleted topic, so there is no finding ("") unless other
+// files confirm it.
 func TestALogStartOnAnotherDisk(t *testing.T) {
 	const leftBehind = "error log-start-left-behind"
 	old := secondDisk(LogStart(2))
@@ -268,8 +270,9 @@ func TestALogStartOnAnotherDisk(t *testing.T) {
 	}.check(t, findings)
 }
 
-// Recovery renames all segments after damage to .deleted, and so does a follower that truncates its log. Their records get a warning
-// if the replica can't have been a follower, no finding if another replica is in sync, and otherwise a note.
+// Recovery renames all segments after damage to .deleted, and so does a follower that truncates its log. Their records get a warning if
+// the replica can't have been a follower, no finding if another replica is in sync, and otherwise a note. cutOff renames the newest
+// segment that way.
 func TestTruncatedSegments(t *testing.T) {
 	cutOff := With{noSnapshots, Suffix(".deleted", "2.*"), Checkpointed(2)}
 	outOfSync := State(cluster.Partition{Replicas: []int32{0, 1}, ISR: []int32{0}})
@@ -313,8 +316,8 @@ func TestSegmentsThatExpiredEarly(t *testing.T) {
 	}.check(t, findings)
 }
 
-// After a clean shutdown without a snapshot, a broker doesn't replay the log (UnifiedLog.rebuildProducerState), and so forgets its
-// producers. That is a warning if the broker will serve the partition, and a producer may still have records in it.
+// After a clean shutdown without a producer snapshot, a broker doesn't replay the log (UnifiedLog.rebuildProducerState), and so forgets
+// its producers. That is a warning if the broker will serve the partition, and a producer may still have records in it.
 func TestForgottenProducers(t *testing.T) {
 	const forgotten = "warning snapshot-missing"
 	rows{
@@ -336,7 +339,9 @@ func recordWithoutTime(offset int64) Change {
 	return Write(fmt.Sprint(offset, ".log"), batchtest.NewBatch(offset, -1, batchtest.KV("k", "v")).Encode())
 }
 
-// An earlier repair has written a placeholder without records at offset 1. That is an error where it harms the broker.
+// A placeholder is a batch without records that a repair writes. Here an earlier repair has left one as the segment at offset 1, with a
+// timestamp (dated) or without (noTime). It is an error if a reader of an internal topic hangs at it, or if it leaves a closed segment
+// without any timestamp. "" means no finding.
 func TestPlaceholdersThatHarmABroker(t *testing.T) {
 	const hangs, undated = "error coordinator-hangs", "error segment-undated"
 	dated := With{Write("1.log", placeholder(1)), Empty("1.*index")}
@@ -387,7 +392,8 @@ func TestAPartitionMayComeFromAnUnseenDisk(t *testing.T) {
 	})
 }
 
-// A real deletion is never an error, so an error about a -delete directory means an unfinished installation.
+// kafsck installs a copy of a partition under a -delete name, and renames it once it is complete. A directory that the broker itself is
+// deleting never gets an error, so only an error with the code for -delete directories means that an installation has stopped.
 func TestWhichFindingsAreAnUnfinishedInstallation(t *testing.T) {
 	for f, want := range map[*finding.Finding]bool{
 		{Code: finding.PartitionDelete, Severity: finding.Error}:   true,
@@ -401,7 +407,8 @@ func TestWhichFindingsAreAnUnfinishedInstallation(t *testing.T) {
 	}
 }
 
-// The finding says that the broker renames a stray since Kafka 3.7, and that it deletes a stray before that release.
+// The metadata assigns t-0 only to broker 1, so its directory on broker 0 is a stray. The finding says that startup "renames" it since
+// Kafka 3.7, and "deletes" it before that release.
 func TestWhatStartupDoesWithAStray(t *testing.T) {
 	rows{
 		{"since 3.7", "a", With{KRaft(1), Release(3, 7)}, "renames"},
@@ -411,7 +418,8 @@ func TestWhatStartupDoesWithAStray(t *testing.T) {
 	})
 }
 
-// The message about a stray says which offsets the directory holds. The result is the phrase that it contains.
+// The only controller doesn't know the topic t, so startup will set t-0 aside as a stray. The message says which offsets the directory
+// holds, and the result is the phrase that it contains.
 func TestWhatAStrayHolds(t *testing.T) {
 	rows{
 		{"the directory has two records", "ab", With{withoutT, Voters(0)}, "the offsets 0 to 1"},
@@ -421,7 +429,8 @@ func TestWhatAStrayHolds(t *testing.T) {
 	})
 }
 
-// Two segments were deleted, and a wrong time index dates one or both to 1970. The result has the offsets of the finding.
+// Retention has renamed two segments to .deleted. If a wrong time index dates a segment to 1970, it was deleted too early, which gives
+// the note expired-early. One note covers all such segments, and the result is its range of offsets.
 func TestOneFindingCoversAllSegmentsThatExpiredEarly(t *testing.T) {
 	misdated := func(base int64) Change {
 		index := batchtest.AppendTimeIndex(nil, base, batchtest.TimeEntry{Timestamp: 1, Offset: base + 1})
@@ -437,7 +446,8 @@ func TestOneFindingCoversAllSegmentsThatExpiredEarly(t *testing.T) {
 	})
 }
 
-// A repair can bring back a .log.deleted at the end of a current replica, unless it is empty. The result is the number of such logs.
+// A truncation has renamed the newest segment to .deleted. A repair can bring that log back, unless it is empty or belongs to a future
+// replica. The result is the number of logs that it can bring back.
 func TestTheLogsThatARepairCanBringBack(t *testing.T) {
 	cutOff := Suffix(".deleted", "2.*")
 	rows{
@@ -449,7 +459,8 @@ func TestTheLogsThatARepairCanBringBack(t *testing.T) {
 	})
 }
 
-// The broker replays the log after a crash, whatever the clean-shutdown marker says.
+// After a clean shutdown without a snapshot, a broker forgets its producers, which gives the warning snapshot-missing. Known.Unclean
+// tells the check to assume a crash despite the marker. The broker would then replay the log, so there is no warning.
 func TestNoProducerIsForgottenIfTheCallerAssumesACrash(t *testing.T) {
 	c := Changed(t, "*", Stopped, noSnapshots)
 	if got := describe(stateOf(c, firstDir(c), evidence.Known{Unclean: true}).Findings); got != "" {
@@ -457,8 +468,9 @@ func TestNoProducerIsForgottenIfTheCallerAssumesACrash(t *testing.T) {
 	}
 }
 
-// The finding says what the broker does with two directories: it "serves only" the one with a topic id, the partition "begins empty"
-// if neither has one, and renaming a future replica fails with an exception. The result is the phrase that it contains.
+// A KRaft broker has two directories of t-0. The finding says that it "serves only" the one with a topic id, that the partition
+// "begins empty" if neither has one, or that renaming a future replica onto the current one fails with an exception. The result is the
+// phrase that it contains.
 func TestWhatStartupDoesWithDuplicates(t *testing.T) {
 	copied := Copy("../0/t-0", "t-0")
 	rows{

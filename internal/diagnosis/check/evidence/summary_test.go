@@ -15,7 +15,8 @@ import (
 	"github.com/kafsck/kafsck/internal/kafka/topics/cluster"
 )
 
-// A summary keeps what decides about log dirs, and no secret.
+// kafsck scrub --digest writes a summary of the metadata as JSON, for use on other machines, so it must not contain a password. Read
+// back, it has the same topics and position in the log, the 3 voters and 3 brokers of the captured cluster, and the retention setting.
 func TestSummary(t *testing.T) {
 	s := storetest.Open(t, filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1"))
 	c, broker := s.Cluster(s.Dirs()[0]), cluster.Resource{Type: "broker", Name: "1"}
