@@ -8,8 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/kafsck/kafsck/internal/base/clock"
 	"github.com/kafsck/kafsck/internal/base/offsets"
+	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/diagnosis/store"
 )
@@ -141,6 +144,21 @@ func TestACopyWithDeletedRecordsOnlyGoesIntoALogDirThatHidesThem(t *testing.T) {
 		err := call{Paths: []string{copied}, Request: request}.run(t.Context(), nil, r.tell)
 		if isHidden := startOfTarget >= deletedBelow; (err == nil) != isHidden || (len(r.summaries) > 0) != isHidden {
 			t.Errorf("the target starts at offset %d: %d partitions were salvaged: %v", startOfTarget, len(r.summaries), err)
+		}
+	}
+}
+
+// A lost log start offset doesn't matter if retention has expired the records before it.
+func TestExpiredRecordsOfALogDirMayGoIntoAnother(t *testing.T) {
+	lostStart := drawn.With{drawn.Epochs(3), drawn.Stopped, drawn.Empty(drawn.LogStarts), drawn.KRaft(0), drawn.TopicConfig("retention.ms", "60000")}
+	for age, isExpired := range map[time.Duration]bool{time.Hour: true, 30 * time.Second: false} {
+		source := drawn.Changed(t, "ab|cd|e", lostStart, drawn.After(age))
+		target := drawn.Changed(t, "a", drawn.KRaft(0), drawn.Stopped)
+		r := new(result)
+		request := Request{OutDir: filepath.Join(t.TempDir(), "out"), For: target.Dirs[0]}
+		err := call{Paths: []string{source.Replica(0)}, Request: request}.run(clock.At(t.Context(), source.Now), nil, r.tell)
+		if (err == nil) != isExpired || (len(r.summaries) > 0) != isExpired {
+			t.Errorf("after %v, %d partitions were salvaged: %v", age, len(r.summaries), err)
 		}
 	}
 }

@@ -22,6 +22,38 @@ func TestWhenAMissingDirectoryMayBeOnAnUnknownDisk(t *testing.T) {
 	})
 }
 
+func TestADiskThatWasNotGivenMayHaveAnUnreadCopy(t *testing.T) {
+	mayBeOnOtherDisk := func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).UnreadCopies().LogDirs) }
+	checkExamples(t, mayBeOnOtherDisk, []example{
+		{"the broker has registered only the given disk", "a", after(kraft(0, 0), register(0, 0)), "false"},
+		{"it has registered a second one", "a", after(kraft(0, 0), register(0, 0, 1)), "true"},
+	})
+}
+
+func TestAnEmptyLogDirMayBeAnUnmountedDisk(t *testing.T) {
+	mayBeUnmounted := func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).UnreadCopies().EmptyDir != "") }
+	emptied := together(replaceDisk(0), leaders(-1, 0))
+	checkExamples(t, mayBeUnmounted, []example{
+		{"nothing shows that the disk is new", "a", after(emptied), "true"},
+		{"--fill says so", "a", after(emptied, fill), "false"},
+	})
+}
+
+func TestOnlyAFewBrokersWithUnreadCopiesAreNamed(t *testing.T) {
+	for name, c := range map[string]struct {
+		unread UnreadCopies
+		want   string
+	}{
+		"one":     {UnreadCopies{Brokers: nodes(1)}, "broker 1"},
+		"many":    {UnreadCopies{Brokers: nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)}, "the other brokers"},
+		"unknown": {UnreadCopies{UnknownBrokers: true}, "the other brokers"},
+	} {
+		if got := c.unread.Holders(); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestAProducerNeedsOnlyTheReplicasOfItsOwnCoordinator(t *testing.T) {
 	const topic = "__transaction_state"
 	s := newSite(t, "a")
