@@ -39,8 +39,9 @@ func rescue(findings func(*Cluster) []*finding.Finding) func(*Cluster) string {
 }
 
 // A running broker may hold the last copy of a deleted .log open, so the next step is to save it before the broker stops ("start the
-// rescue"). That needs no finding, because the loss of the oldest segments looks like retention. The advice adds "on purpose" if an
-// operator may have made room, and "whatever wrote" if a .gz has replaced the log. "" means that nothing needs saving.
+// rescue"). That needs no finding, because the loss of the oldest segments looks like retention. If only the oldest logs of a partition
+// that still exists are gone, the advice adds that they may have been deleted "on purpose". If a .gz has replaced the log, it blames
+// "whatever wrote" that file. "" means that nothing needs saving.
 func TestDeletedLogsWithoutAFinding(t *testing.T) {
 	Rows{
 		{"no log is deleted", "ab|cd|e", With{hasLogsOpen}, ""},
@@ -56,7 +57,7 @@ func TestDeletedLogsWithoutAFinding(t *testing.T) {
 		// The whole log dir is empty or gone.
 		{"the log dir was wiped", "ab|cd|e", With{hasLogsOpen, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
 		{"the log dir was removed", "ab|cd|e", With{hasLogsOpen, Remove(".")}, "start the rescue"},
-		{"the system doesn't show what the broker has open", "ab|cd|e", With{Running, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
+		{"the broker's open files can't be seen, so it may hold the last copies", "ab|cd|e", With{Running, Remove("*-checkpoint", "meta.properties", "t-0")}, "start the rescue"},
 		{"the logs were only moved away", "ab|cd|e", With{hasLogsOpen, Rename("t-0", "../t-0"), Remove("*-checkpoint", "meta.properties")}, ""},
 		{"a stopped broker's log dir was wiped", "ab|cd|e", With{Remove("*")}, ""},
 	}.Check(t, rescue(func(*Cluster) []*finding.Finding { return nil }))

@@ -284,13 +284,13 @@ func TestWhatAStepSaysAboutStartup(t *testing.T) {
 func TestWhichIndexesStartupWouldRebuild(t *testing.T) {
 	Rows{
 		{"the segment wasn't flushed", "ab|c", With{RecoveryPoint(0)}, "true"},
-		{"the segment was flushed", "ab|c", nil, "false"},
+		{"the segment was flushed", "ab|c", With{RecoveryPoint(2)}, "false"},
 		{"the flushed segment has no .index", "ab|c", With{Remove("0.index")}, "true"},
-		{"segment 0 is gone, and only segment 2 lacks its .index", "~~c", With{Stopped, Remove("2.index")}, "false"},
+		{"0.timeindex belongs to no segment, so rebuilding segment 2 doesn't count", "~~c", With{Stopped, Remove("2.index")}, "false"},
 	}.Check(t, func(c *Cluster) string {
 		s := c.Open()
 		if triage.NoteIfStartupRebuilds(s, advice.Step{}, nil).Why != "" {
-			c.Error("it has a note without any index")
+			c.Error("a step that rebuilds no index has the note about startup")
 		}
 		return fmt.Sprint(triage.NoteIfStartupRebuilds(s, advice.Step{}, []string{c.Path("0.timeindex")}).Why != "")
 	})

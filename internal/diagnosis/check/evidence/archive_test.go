@@ -64,27 +64,34 @@ func TestOffsetsThatAnArchiveLacks(t *testing.T) {
 // retention can't explain them. The records are an hour old, and keepsAll sets retention.ms to -1.
 func TestOffsetsThatRetentionMayHaveRemovedFromAnArchive(t *testing.T) {
 	rows{
+		// By age.
 		{"the oldest log had expired", "ab|cd", With{topicWith("retention.ms", "1000"), Remove("0.log"), Packed()}, "uncertain 0-1"},
+		{"retention.ms is 0", "ab|cd", With{topicWith("retention.ms", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
 		{"an expired log is missing, but retention would have begun with the oldest", "ab|cd|e", With{topicWith("retention.ms", "1000"), Remove("2.log"), Packed()}, "doubtful 2-3"},
 		{"the oldest log of a compacted topic had expired", "ab|<cd", With{topicWith("retention.ms", "1000"), TopicConfig("cleanup.policy", "compact,delete"), Remove("0.log"), Packed()}, "uncertain 0-1"},
 		{"the missing log was younger than retention.ms", "ab|cd", With{topicWith("retention.ms", "86400000"), Remove("0.log"), Packed()}, "lost 0-1"},
 		{"no time index shows the age of the missing log", "ab|cd", With{topicWith("retention.ms", "86400000"), Remove("0.log", "0.timeindex"), Packed()}, "doubtful 0-1"},
+		{"the default of 7 days has just passed, but the broker's limit is unknown", "ab|cd", With{KRaft(0), Remove("0.log"), After(7 * day), Packed()}, "doubtful 0-1"},
+		{"the topic's settings are unknown", "ab|cd", With{Remove("0.log"), Packed()}, "doubtful 0-1"},
+		{"all files of an expired segment are gone, which is ordinary retention", "ab|cd", With{topicWith("retention.ms", "1000"), firstIsGone, Packed()}, ""},
+
+		// By size.
 		{"the remaining log reaches retention.bytes", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", sizeOfTwoBatches), Remove("0.log"), Packed()}, "uncertain 0-1"},
 		{"the remaining log is below retention.bytes", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", moreThanTwoBatches), Remove("0.log"), Packed()}, "lost 0-1"},
+		{"retention.bytes is 0", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
+
+		// Without a limit, only the files can show that the broker deletes segments.
 		{"the broker has moved the first epoch past the missing log", "ab|cd", With{keepsAll, Remove("0.log"), Epochs(2), Packed()}, "uncertain 0-1"},
 		{"the broker has deleted earlier records, so an unseen limit may apply", "~bc|d", With{keepsAll, Remove("1.log"), Packed()}, "doubtful 1-2"},
 		{"without leader epochs, nothing shows a deletion by the broker", "ab|cd", With{keepsAll, Remove("0.log"), noEpochs, Packed()}, "lost 0-1"},
-		{"retention doesn't explain an emptied newest log", "ab|c", With{topicWith("retention.bytes", "0"), Empty("2.log", "2.*index"), Packed()}, "lost 2-2"},
-		{"retention.bytes is 0", "ab|cd", With{keepsAll, TopicConfig("retention.bytes", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
-		{"retention.ms is 0", "ab|cd", With{topicWith("retention.ms", "0"), Remove("0.log"), Packed()}, "uncertain 0-1"},
-		{"all logs are gone, but the cleaner leaves at least one", "ab|<cd", With{KRaft(0), compacted, Remove("t-0/*.log"), Packed()}, "lost 0-3"},
-		{"a torn batch is damage with a finding of its own, and no gap", "abc|d", With{topicWith("retention.bytes", "0"), Tear(2), Empty("0.*index"), Remove("3.snapshot"), Packed()}, ""},
 		{"the broker was deleting the previous segment", "a|bc|d", With{keepsAll, Suffix(".deleted", "0.*"), Remove("1.log"), Packed()}, "uncertain 1-2"},
 		{"the broker was deleting a segment, but a log is left before the gap", "a|b|cd|e", With{keepsAll, Suffix(".deleted", "0.*"), Epochs(1), Remove("2.log"), Packed()}, "doubtful 2-3"},
-		{"the topic's settings are unknown", "ab|cd", With{Remove("0.log"), Packed()}, "doubtful 0-1"},
-		{"the default retention was just due", "ab|cd", With{KRaft(0), Remove("0.log"), After(7 * day), Packed()}, "doubtful 0-1"},
 		{"only the first epoch shows the missing segment", "ab|cd", With{keepsAll, firstIsGone, Packed()}, "doubtful 0-1"},
-		{"only the first epoch shows the missing segment, which had expired", "ab|cd", With{topicWith("retention.ms", "1000"), firstIsGone, Packed()}, ""},
+
+		// Retention never leaves these states.
+		{"retention doesn't explain an emptied newest log", "ab|c", With{topicWith("retention.bytes", "0"), Empty("2.log", "2.*index"), Packed()}, "lost 2-2"},
+		{"all logs are gone, but the cleaner leaves at least one", "ab|<cd", With{KRaft(0), compacted, Remove("t-0/*.log"), Packed()}, "lost 0-3"},
+		{"a torn batch is damage with a finding of its own, and no gap", "abc|d", With{topicWith("retention.bytes", "0"), Tear(2), Empty("0.*index"), Remove("3.snapshot"), Packed()}, ""},
 	}.check(t, findings)
 }
 

@@ -249,6 +249,7 @@ func TestWhichDuplicateHasTheFinding(t *testing.T) {
 func TestALogStartOnAnotherDisk(t *testing.T) {
 	const leftBehind = "error log-start-left-behind"
 	old := secondDisk(LogStart(2))
+	// Only the checkpoints of b have the recovery point and the high watermark of t-0.
 	lastUsedThere := With{Checkpointed(None), secondDisk(LogStart(2), neighbor, Checkpointed(2))}
 	rows{
 		// The leader epochs confirm the line, or the checkpoints show that the broker has last used t-0 on b.
@@ -261,12 +262,12 @@ func TestALogStartOnAnotherDisk(t *testing.T) {
 
 		// The line is confirmed. It matters if a stopped broker will serve t-0 from an earlier offset.
 		{"this disk has the offset too", "abc", With{old, Epochs(2), LogStart(2)}, ""},
-		{"the log begins at that offset anyway", "~~c", With{old}, ""},
+		{"the offsets 0-1 are gone, so nothing can come back", "~~c", With{old}, ""},
 		{"this disk has no checkpoint", "abc", With{old, Epochs(2), Remove(LogStarts)}, leftBehind},
 		{"this disk's checkpoint is damaged, which has its own finding", "abc", With{old, Epochs(2), Write(LogStarts, "x")}, ""},
-		{"the other disk has the partition too", "abc", With{secondDisk(LogStart(2), Mkdir("t-0")), Epochs(2)}, ""},
-		{"the directory is a future replica", "abc", With{old, Epochs(2), Suffix(Future, "t-0")}, ""},
-		{"the broker is running", "abc", With{old, Epochs(2), Running}, ""},
+		{"b has t-0 too, so the line belongs to that directory", "abc", With{secondDisk(LogStart(2), Mkdir("t-0")), Epochs(2)}, ""},
+		{"a future replica serves no consumers", "abc", With{old, Epochs(2), Suffix(Future, "t-0")}, ""},
+		{"a running broker writes its checkpoints again", "abc", With{old, Epochs(2), Running}, ""},
 	}.check(t, findings)
 }
 
