@@ -10,8 +10,14 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
+// cutPower only damages what the brokers haven't flushed. Status would leave the outcome of a lost marker that was flushed to the plan.
+func cutPower(d *chaos.Day) {
+	d.StopAll(false)
+	d.CutPower()
+}
+
 func TestWithheldCopies(t *testing.T) {
-	cutPower, loseCommit := (*chaos.Day).CutPower, (*chaos.Day).LoseLastCommit
+	loseCommit := (*chaos.Day).LoseLastCommit
 	for _, day := range []badDay{
 		hurtWithZooKeeper,
 		lostOnlyCommit,
