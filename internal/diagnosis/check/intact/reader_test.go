@@ -458,15 +458,15 @@ func TestWhichBatchesAreMisfits(t *testing.T) {
 	})
 }
 
-// Logs sorts single files by the base offsets in their names. Each key lists the given files. Its value has each log's base offset and
-// that of the next one (-1 for none), or "unnamed" if the file isn't named like a segment's log.
+// If files are given without their partition directory, only their names tell where each log begins and ends. The result has each log's
+// base offset and that of the next one (-1 for none), or "unnamed". Each log also reports the allocated bytes of its file.
 func TestLogsOfSingleFiles(t *testing.T) {
 	c := Changed(t, "ab|c", Copy("0.log", "t-0/-0000000000000000005.log"))
 	for names, want := range map[string]string{
 		"2.log 0.log":                  "0 to 2, 2 to -1",
 		"0.log":                        "0 to -1",
-		"t-0/-0000000000000000005.log": "unnamed",
-		"0.index":                      "unnamed",
+		"t-0/-0000000000000000005.log": "unnamed", // a base offset can't be negative
+		"0.index":                      "unnamed", // an index is no log
 	} {
 		var files []logdir.Entry
 		for name := range strings.FieldsSeq(names) {

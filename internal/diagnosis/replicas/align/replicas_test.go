@@ -281,13 +281,15 @@ func TestTheMostCompactedVersionIsKept(t *testing.T) {
 
 // The second replica is compacted, and the merge fills its damaged offset 0 from the first. It must then keep the tombstone or the
 // marker for that record too, or a deleted key or an aborted record would come back. The result draws the merged log, with = for a
-// tombstone, and ? for a gap that may be a loss.
+// tombstone, and ? for a gap that may be a loss. Digits are keys.
 func TestFilledInRecordsKeepTheirTombstonesAndMarkers(t *testing.T) {
 	rows{
 		{"a filled-in value needs its tombstone", pictures{"123 1= |4", "123.|<4"}, With{On("1", Corrupt(0))}, "123=4"},
 		{"the tombstone of another key stays removed", pictures{"123 5= |4", "123.|<4"}, With{On("1", Corrupt(0))}, "123.4"},
-		{"a later value of the filled-in key stays removed", pictures{"1211|4", "12.1|<4"}, With{On("1", Corrupt(0))}, "12.14"},
+		{"key 1 at offset 2 stays removed, because offset 3 supersedes it", pictures{"1211|4", "12.1|<4"}, With{On("1", Corrupt(0))}, "12.14"},
 		{"a filled-in transaction needs its marker", pictures{"A2-|4", "A2.|<4"}, With{On("1", Corrupt(0))}, "A2-4"},
+
+		// If a filled-in transaction has no marker, damage may have held it. A gap without damage is only compaction.
 		{"the first replica is damaged where the marker may have been",
 			pictures{"A2-3|4", "A2.3|<4"}, With{Corrupt(2), On("1", Corrupt(0))}, "A2?34"},
 		{"a gap without damage can't have held the marker", pictures{"A2.3-|4", "A2.3.|<4"}, With{On("1", Corrupt(0))}, "A2.3-4"},
