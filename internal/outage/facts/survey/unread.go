@@ -94,7 +94,11 @@ func (p *Partition) unreadOnOtherBrokers() UnreadCopies {
 func (p *Partition) WithOutdatedDigest() (nodes []int32) {
 	for _, digest := range p.cluster.Remote {
 		r := p.OnBroker(digest.Node)
-		if r != nil && (slices.Contains(p.cluster.withOutdatedDigest, r.Node) || p.lacksCommittedEpoch(r)) {
+		if r == nil {
+			continue
+		}
+		hasRestarted := slices.Contains(p.cluster.withOutdatedDigest, r.Node)
+		if hasRestarted || p.lacksCommittedEpoch(r) {
 			nodes = append(nodes, r.Node)
 		}
 	}

@@ -53,10 +53,15 @@ func emptyCopy(p *survey.Partition) *survey.Replica {
 func (pl *planner) isOnlyInBackups() bool {
 	cluster := pl.in.Cluster
 	leftTrace := func(r *survey.Replica) bool {
-		return !r.Backup && (r.LogDir == nil || !r.DirectoryMissing() || r.HighestKnownEnd() > 0 || r.LogStart > 0)
+		if r.Backup {
+			return false
+		}
+		mayHaveDirectory := r.LogDir == nil || !r.DirectoryMissing()
+		return mayHaveDirectory || r.HighestKnownEnd() > 0 || r.LogStart > 0
 	}
 	dir := pl.seen.Local()[0].LogDir
-	hasAllReplicas := pl.seen.AllSeen() || cluster.MayBeOnlyZooKeeperBroker(dir) && cluster.Fills(dir.Path)
+	fillsOnlyBroker := cluster.MayBeOnlyZooKeeperBroker(dir) && cluster.Fills(dir.Path)
+	hasAllReplicas := pl.seen.AllSeen() || fillsOnlyBroker
 	return hasAllReplicas && !slices.ContainsFunc(pl.seen.Replicas, leftTrace)
 }
 
