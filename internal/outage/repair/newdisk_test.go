@@ -127,13 +127,18 @@ func (s *scene) withOtherDisk() *scene {
 }
 
 func TestOneNewDiskOfSeveralMayNeedASecondStartup(t *testing.T) {
+	secondDiskReplaced := func() *scene {
+		return kraft(t, "ab").withOtherDisk().rename("0"+metadataLog, "other"+metadataLog).newDisk(0)
+	}
 	s := kraft(t, "ab", "ab").newDisk(0).fill(0)
 	repairtest.Equal(t, "the only disk", s.plans("write-log 0/t-0").MayNeedSecondStartup(), false)
 	repairtest.Rows[*scene, bool]{
-		"one of two":      {In: s.withOtherDisk(), Want: true},
-		"nothing to fill": {In: kraft(t, "ab").fill(0).withOtherDisk(), Want: false},
-		"another repair":  {In: kraft(t, "ab|c").badIndex(0, 0).withOtherDisk(), Want: false},
-		"with ZooKeeper":  {In: zooKeeper(t, "ab|c").badIndex(0, 0).fill(0).withOtherDisk(), Want: false},
+		"one of two":       {In: s.withOtherDisk(), Want: true},
+		"an accepted loss": {In: secondDiskReplaced().acceptLoss(), Want: true},
+		"an open question": {In: secondDiskReplaced(), Want: false},
+		"nothing to fill":  {In: kraft(t, "ab").fill(0).withOtherDisk(), Want: false},
+		"another repair":   {In: kraft(t, "ab|c").badIndex(0, 0).withOtherDisk(), Want: false},
+		"with ZooKeeper":   {In: zooKeeper(t, "ab|c").badIndex(0, 0).fill(0).withOtherDisk(), Want: false},
 	}.Check(t, func(s *scene) bool { return s.plan().MayNeedSecondStartup() })
 }
 

@@ -154,12 +154,18 @@ func (plan *Plan) Scope() string {
 	return ""
 }
 
-// MayNeedSecondStartup reports whether the plan fills one of several disks of a KRaft broker. The controller holds the
-// elections when it unfences the broker, which may be before it learns that the replicas are on the new disk.
+// MayNeedSecondStartup reports whether the plan creates a partition on a disk of a KRaft broker that takes the place of
+// another one. The controller holds the elections when it unfences the broker, which may be before it learns that the
+// replicas are on the new disk. With a single log dir, it doesn't track where they are.
 func (plan *Plan) MayNeedSecondStartup() bool {
-	return len(plan.Steps) > 0 && slices.ContainsFunc(plan.cluster.Report.Dirs, func(d *facts.LogDir) bool {
-		broker := &d.Evidence.Broker
-		return plan.cluster.Fills(d.Path) && broker.Mode == evidence.KRaft && len(broker.Dirs) > 1
+	arrivesOnAnotherDisk := func(r *planned.Replica) bool {
+		dir := r.Seen.LogDir.Evidence
+		isCreated := r.Seen.DirectoryMissing() && len(r.Steps) > 0
+		replacesDisk := plan.cluster.Fills(dir.Path) || !dir.Registered()
+		return isCreated && replacesDisk && dir.Broker.Mode == evidence.KRaft && len(dir.Broker.Dirs) > 1
+	}
+	return slices.ContainsFunc(plan.partitions, func(p *planned.Partition) bool {
+		return slices.ContainsFunc(p.Local(), arrivesOnAnotherDisk)
 	})
 }
 
