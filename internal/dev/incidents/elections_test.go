@@ -3,16 +3,12 @@
 package incidents
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
@@ -77,7 +73,7 @@ func (c *pair) afterAPowerCutAndAFailedStart() {
 	replica := c.harm("last-known")
 	write(c.t, filepath.Join(replica, "leader-epoch-checkpoint"), make([]byte, 12))
 	c.LaunchNode(harmedNode)
-	oracle.Wait(c.t, "the start fails", func() bool { return !c.Runs(harmedNode) || c.isActive(2) })
+	oracle.Wait(c.t, "the start fails", func() bool { return !c.Runs(harmedNode) || c.IsActive(2) })
 	c.KillNode(harmedNode) // with a second disk, it may survive
 	c.awaitFenced(2)
 	c.repair(`Leader: none\s+Replicas: 2,3\s+Isr:\s+Elr: 3\s+LastKnownElr: 2`, append(c.harmedDirs, c.intactDir)...)
@@ -124,7 +120,7 @@ func (c *pair) repair(situation string, dirs ...string) {
 // startHarmedFirst gives the controller every chance to elect broker 2, and then reads the topics.
 func (c *pair) startHarmedFirst(want map[string]oracle.Served) {
 	c.LaunchNode(harmedNode)
-	oracle.Wait(c.t, "broker 2 is unfenced", func() bool { return c.isActive(2) })
+	oracle.Wait(c.t, "broker 2 is unfenced", func() bool { return c.IsActive(2) })
 	c.StartNode(intactNode)
 	for name, before := range want {
 		after := c.Read(strings.TrimSuffix(name, "-0"))[name]
@@ -135,21 +131,5 @@ func (c *pair) startHarmedFirst(want map[string]oracle.Served) {
 }
 
 func (c *pair) awaitFenced(broker int32) {
-	oracle.Wait(c.t, fmt.Sprintf("broker %d is fenced", broker), func() bool { return !c.isActive(broker) })
-}
-
-// isActive reports whether node 1 lists a broker for its clients.
-func (c *pair) isActive(broker int32) bool {
-	client, err := kgo.NewClient(kgo.SeedBrokers(c.Address()))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(c.t.Context(), oracle.Patience)
-	defer cancel()
-	answer, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client.SeedBrokers()[0])
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return slices.ContainsFunc(answer.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == broker })
+	oracle.Wait(c.t, fmt.Sprintf("broker %d is fenced", broker), func() bool { return !c.IsActive(broker) })
 }

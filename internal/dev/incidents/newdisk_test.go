@@ -19,7 +19,7 @@ func (c *pair) onNewDisks() {
 	c.StopNode(intactNode)
 	c.StopNode(harmedNode)
 	c.LaunchNode(intactNode)
-	oracle.Wait(c.t, "broker 3 is unfenced", func() bool { return c.isActive(3) })
+	oracle.Wait(c.t, "broker 3 is unfenced", func() bool { return c.IsActive(3) })
 	for i, dir := range c.harmedDirs {
 		c.formatAnew(dir, fmt.Sprintf("AAAAAAAAQQCAAAAAAAAB%dw", i))
 	}

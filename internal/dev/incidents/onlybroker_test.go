@@ -58,7 +58,8 @@ func newTwoDisks(t *testing.T, start func(logDirs string) *oracle.Cluster) twoDi
 }
 
 // goesOnWithoutSecondDisk stops the broker, lets replace change its second disk, and follows the advice.
-func (b twoDisks) goesOnWithoutSecondDisk(replace func(), loss string) {
+// It reports whether repair has said that a second startup may be needed.
+func (b twoDisks) goesOnWithoutSecondDisk(replace func(), loss string) (mayRestart bool) {
 	want := b.Read("kept")["kept-0"]
 	b.StopNode(0)
 	leftovers, _ := filepath.Glob(filepath.Join(b.first, "*-delete"))
@@ -68,25 +69,35 @@ func (b twoDisks) goesOnWithoutSecondDisk(replace func(), loss string) {
 	must(b.t, os.Mkdir(b.second, 0o755))
 	replace()
 
-	b.take(b.shell("kafsck status --config "+b.Config(0)), "kafsck repair --apply .*--accept-loss "+loss)
+	repaired := b.take(b.shell("kafsck status --config "+b.Config(0)), "kafsck repair --apply .*--accept-loss "+loss)
 	b.mayStart("--config", b.Config(0))
-	b.StartNode(0)
+	mayRestart = strings.Contains(repaired, "restart the broker once more")
+	if mayRestart {
+		b.LaunchNode(0)
+		b.AwaitLeadersOnNewDisk(1)
+	} else {
+		b.StartNode(0)
+	}
 	b.Produce(records("lost", 1)...)
 	got := b.Read("kept", "lost")
 	if got["kept-0"].Digest != want.Digest || got["kept-0"].Records != 100 || got["lost-0"].Records != 50 {
 		b.t.Errorf("%+v, before %+v", got, want)
 	}
+	return mayRestart
 }
 
 func TestOnlyKRaftNodeWithAReplacedDisk(t *testing.T) {
 	b := newTwoDisks(t, func(logDirs string) *oracle.Cluster {
 		return oracle.Open(t).ClusterUp(oracle.BrokerOpts{Format: true}, logDirs)
 	})
-	b.goesOnWithoutSecondDisk(func() {
+	mayRestart := b.goesOnWithoutSecondDisk(func() {
 		meta := read(t, filepath.Join(b.first, "meta.properties"))
 		formatted := regexp.MustCompile(`directory.id=.*`).ReplaceAll(meta, []byte("directory.id=c2Vjb25kLWRpc2stMDAwMQ"))
 		write(t, filepath.Join(b.second, "meta.properties"), formatted)
 	}, "lost-0")
+	if !mayRestart {
+		t.Error("repair doesn't say that lost-0 may only get a leader after a second startup")
+	}
 }
 
 func TestOnlyZooKeeperBrokerWithAReplacedDisk(t *testing.T) {

@@ -238,7 +238,7 @@ func (c *tieredCluster) allBrokersCrash() {
 	c.mayStart(args)
 
 	c.restart()
-	c.awaitLeadersOnNewDisk(1)
+	c.AwaitLeadersOnNewDisk(1)
 	c.consume(append(topicsOf(faultsAfterACrash), onAnotherMachine)...)
 }
 
@@ -310,7 +310,7 @@ func (c *tieredCluster) replaceDisk() {
 	c.mayStart(args)
 	aborts := c.abortCommands(disk, topicsOf(faults))
 	c.LaunchNode(harmedNode)
-	c.awaitLeadersOnNewDisk(2)
+	c.AwaitLeadersOnNewDisk(2)
 	for _, command := range aborts {
 		c.shell(strings.ReplaceAll(command, "HOST:PORT", c.Address()))
 	}
@@ -341,25 +341,6 @@ func (c *tieredCluster) abortCommands(disk string, topics []string) (commands []
 		}
 	}
 	return commands
-}
-
-// awaitLeadersOnNewDisk restarts a broker while partitions have no leader, as repair advises. The controller only holds
-// an election when the broker is unfenced, which may be before it has learned that the replicas are on the new disk.
-func (c *tieredCluster) awaitLeadersOnNewDisk(broker int32) {
-	const patience = 5 * time.Second // a needless restart does no harm
-	node := int(broker) - 1
-	oracle.Wait(c.t, "every partition has a leader", func() bool {
-		oracle.Wait(c.t, "the broker is unfenced", func() bool { return c.Leaderless() == nil || c.isActive(broker) })
-		for began := time.Now(); time.Since(began) < patience; time.Sleep(100 * time.Millisecond) {
-			if c.Leaderless() == nil {
-				return true
-			}
-		}
-		c.t.Logf("broker %d restarts, because these topics have no leader: %s", broker, c.Leaderless())
-		c.StopNode(node)
-		c.LaunchNode(node)
-		return false
-	})
 }
 
 // uploadRepaired writes so much that all repaired segments leave the disks. Consumers then depend on the indexes that

@@ -152,22 +152,51 @@ func (cl *Cluster) Leaderless() []string {
 	return cl.topicsWith(func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader < 0 })
 }
 
+// AwaitLeadersOnNewDisk restarts a broker while partitions have no leader, as repair advises. The controller only holds
+// an election when the broker is unfenced, which may be before it has learned that the replicas are on the new disk.
+func (cl *Cluster) AwaitLeadersOnNewDisk(broker int32) {
+	cl.tb.Helper()
+	const patience = 5 * time.Second // a needless restart does no harm
+	node := int(broker) - 1
+	Wait(cl.tb, "every partition has a leader", func() bool {
+		Wait(cl.tb, "the broker is unfenced", func() bool { return cl.Leaderless() == nil || cl.IsActive(broker) })
+		for began := time.Now(); time.Since(began) < patience; time.Sleep(100 * time.Millisecond) {
+			if cl.Leaderless() == nil {
+				return true
+			}
+		}
+		cl.tb.Logf("broker %d restarts, because these topics have no leader: %s", broker, cl.Leaderless())
+		cl.StopNode(node)
+		cl.LaunchNode(node)
+		return false
+	})
+}
+
+// IsActive reports whether the first broker lists a broker for its clients.
+func (cl *Cluster) IsActive(broker int32) bool {
+	cl.tb.Helper()
+	return slices.ContainsFunc(cl.metadata().Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == broker })
+}
+
 // topicsWith returns the topics that have such a partition, according to the first broker.
 func (cl *Cluster) topicsWith(is func(kmsg.MetadataResponseTopicPartition) bool) (topics []string) {
 	cl.tb.Helper()
-	cl.administer(func(ctx context.Context, client *kgo.Client) error {
-		answer, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client.SeedBrokers()[0])
-		if err != nil {
-			return err
+	for _, topic := range cl.metadata().Topics {
+		if slices.ContainsFunc(topic.Partitions, is) {
+			topics = append(topics, *topic.Topic)
 		}
-		for _, topic := range answer.Topics {
-			if slices.ContainsFunc(topic.Partitions, is) {
-				topics = append(topics, *topic.Topic)
-			}
-		}
-		return nil
-	})
+	}
 	return topics
+}
+
+// metadata asks the first broker for all brokers and topics.
+func (cl *Cluster) metadata() (answer *kmsg.MetadataResponse) {
+	cl.tb.Helper()
+	cl.administer(func(ctx context.Context, client *kgo.Client) (err error) {
+		answer, err = kmsg.NewPtrMetadataRequest().RequestWith(ctx, client.SeedBrokers()[0])
+		return err
+	})
+	return answer
 }
 
 // Configure changes a setting of a topic.
