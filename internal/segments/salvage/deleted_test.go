@@ -131,19 +131,31 @@ func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
 	}
 }
 
-func TestACopyWithDeletedRecordsOnlyGoesIntoALogDirThatHidesThem(t *testing.T) {
+// Neither a copy nor a partition in its first minute has a checkpointed log start, and neither counts as damaged.
+func TestDeletedRecordsWithoutACheckpointOnlyGoIntoALogDirThatHidesThem(t *testing.T) {
 	const log, deletedBelow = "a b c d", 2
-	for startOfTarget := range int64(4) {
-		copied, target := replicaOf(t, log), replicaOf(t, log)
-		if err := os.WriteFile(filepath.Join(copied, "leader-epoch-checkpoint"), fmt.Appendf(nil, "0\n1\n0 %d\n", deletedBelow), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		deleteBelow(t, target, startOfTarget)
-		r := new(result)
-		request := Request{OutDir: filepath.Join(t.TempDir(), "out"), For: asLogDir(t, target)}
-		err := call{Paths: []string{copied}, Request: request}.run(t.Context(), nil, r.tell)
-		if isHidden := startOfTarget >= deletedBelow; (err == nil) != isHidden || (len(r.summaries) > 0) != isHidden {
-			t.Errorf("the target starts at offset %d: %d partitions were salvaged: %v", startOfTarget, len(r.summaries), err)
+	const noEntries = "0\n0\n"
+	for name, filesBesideIt := range map[string]map[string]string{
+		"a copy":          nil,
+		"a new partition": {"recovery-point-offset-checkpoint": noEntries, "log-start-offset-checkpoint": noEntries},
+	} {
+		for startOfTarget := range int64(4) {
+			source, target := replicaOf(t, log), replicaOf(t, log)
+			if err := os.WriteFile(filepath.Join(source, "leader-epoch-checkpoint"), fmt.Appendf(nil, "0\n1\n0 %d\n", deletedBelow), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			for file, content := range filesBesideIt {
+				if err := os.WriteFile(filepath.Join(filepath.Dir(source), file), []byte(content), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			deleteBelow(t, target, startOfTarget)
+			r := new(result)
+			request := Request{OutDir: filepath.Join(t.TempDir(), "out"), For: asLogDir(t, target)}
+			err := call{Paths: []string{source}, Request: request}.run(t.Context(), nil, r.tell)
+			if isHidden := startOfTarget >= deletedBelow; (err == nil) != isHidden || (len(r.summaries) > 0) != isHidden {
+				t.Errorf("%s, and the target starts at offset %d: %d partitions were salvaged: %v", name, startOfTarget, len(r.summaries), err)
+			}
 		}
 	}
 }

@@ -54,7 +54,8 @@ func (j *Job) revivesDeleted() bool {
 		return false
 	}
 	isCopy := !situation.IsInUse(s.source.LogDir())
-	return s.isLost || isCopy && j.hasLostStart() && j.Fit.logStart < s.Offset
+	isCopyOrNew := isCopy || j.store.LogStartLostAtStartup(s.source) != nil
+	return s.isLost || isCopyOrNew && j.hasLostStart() && j.Fit.logStart < s.Offset
 }
 
 // heedSuggestedStarts applies the suggested starts to the results, and says how. It drops the jobs that would revive deleted
