@@ -6,8 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/disk/statefile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 	"github.com/kafsck/kafsck/internal/outage/facts"
 	"github.com/kafsck/kafsck/internal/outage/repair/repairtest"
 )
@@ -130,15 +132,28 @@ func TestOneNewDiskOfSeveralMayNeedASecondStartup(t *testing.T) {
 	secondDiskReplaced := func() *scene {
 		return kraft(t, "ab").withOtherDisk().rename("0"+metadataLog, "other"+metadataLog).newDisk(0)
 	}
+	// Here the metadata already knows the log dir that has lost t-0.
+	lostOnKnownDisk := func() *scene {
+		s, id := kraft(t, "ab"), drawn.DiskID("0")
+		registration := message.Named(message.Metadata(), "RegisterBrokerRecord").New(3)
+		message.SetUUIDs(registration.Get("logDirs"), []statefile.UUID{id})
+		s.settings = append(s.settings, registration)
+		s.writeMetadata().withOtherDisk().remove("0/t-0")
+		return s.write("0/meta.properties", s.content("0/meta.properties")+"directory.id="+id.String()).acceptLoss()
+	}
+	repairtest.Equal(t, "a known disk", lostOnKnownDisk().plans("write-log 0/t-0", "lose 0..1", "lose 2..-1").MayNeedSecondStartup(), false)
+	withZooKeeper := zooKeeper(t, "ab", "ab").remove("0/t-0").fill(0).withOtherDisk()
+	repairtest.Equal(t, "a new ZooKeeper disk", withZooKeeper.plans("write-log 0/t-0").MayNeedSecondStartup(), false)
 	s := kraft(t, "ab", "ab").newDisk(0).fill(0)
 	repairtest.Equal(t, "the only disk", s.plans("write-log 0/t-0").MayNeedSecondStartup(), false)
 	repairtest.Rows[*scene, bool]{
-		"one of two":       {In: s.withOtherDisk(), Want: true},
-		"an accepted loss": {In: secondDiskReplaced().acceptLoss(), Want: true},
-		"an open question": {In: secondDiskReplaced(), Want: false},
-		"nothing to fill":  {In: kraft(t, "ab").fill(0).withOtherDisk(), Want: false},
-		"another repair":   {In: kraft(t, "ab|c").badIndex(0, 0).withOtherDisk(), Want: false},
-		"with ZooKeeper":   {In: zooKeeper(t, "ab|c").badIndex(0, 0).fill(0).withOtherDisk(), Want: false},
+		"one of two":                   {In: s.withOtherDisk(), Want: true},
+		"an accepted loss":             {In: secondDiskReplaced().acceptLoss(), Want: true},
+		"a known disk that takes over": {In: lostOnKnownDisk().fill(0), Want: true},
+		"an open question":             {In: secondDiskReplaced(), Want: false},
+		"nothing to fill":              {In: kraft(t, "ab").fill(0).withOtherDisk(), Want: false},
+		"another repair":               {In: kraft(t, "ab|c").badIndex(0, 0).withOtherDisk(), Want: false},
+		"with ZooKeeper":               {In: zooKeeper(t, "ab|c").badIndex(0, 0).fill(0).withOtherDisk(), Want: false},
 	}.Check(t, func(s *scene) bool { return s.plan().MayNeedSecondStartup() })
 }
 
