@@ -12,7 +12,7 @@
 //	Remove("2.*")     deletes that whole segment
 //	Cut(2), Tear(2)   truncate a log before the batch at offset 2, or inside that batch
 //	Corrupt(2)        gives the batch at offset 2 a wrong checksum
-//	On("1", ...)      applies changes to another log dir, such as that of broker 1
+//	On("1", ...)      applies changes to another log dir, here the one named "1"
 //	Epochs(0, 3)      lets the leader epochs begin at these offsets
 //	LogStart(2)       sets the partition's line in log-start-offset-checkpoint
 //	Checkpointed(2)   sets its recovery point and high watermark; None removes a line

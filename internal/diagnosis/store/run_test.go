@@ -183,7 +183,7 @@ func TestIndexesOfMissingLogs(t *testing.T) {
 	}
 }
 
-// Size adds up only the files that the run reads. The partition has two logs of equal size, so Logs is twice that of one named log, and
+// Size adds up only the files that the run reads. The partition has two logs of equal size, so Logs is twice the size of one log, and
 // All is larger because of the indexes and other files. With --newest 1, only one log counts.
 func TestSizeCountsTheChosenFiles(t *testing.T) {
 	size := func(changes ...Change) store.Size { return Changed(t, "a|b", changes...).Open().Size() }

@@ -379,7 +379,7 @@ func TestWhatACommandAboutPartitionsNames(t *testing.T) {
 	}
 }
 
-// kafsck can infer index.interval.bytes from an existing index. That of the dense log has an entry for each batch, unlike with the
+// kafsck can infer index.interval.bytes from an existing index. The dense log has an index entry for each batch, unlike with the
 // default. The suggested rebuild of t-0 only gets --interval if it wouldn't arrive at that value from t-0 and the settings alone. The
 // result is whether it has the flag.
 func TestWhenARebuildNeedsTheIntervalAsAFlag(t *testing.T) {

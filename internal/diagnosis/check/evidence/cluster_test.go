@@ -202,8 +202,8 @@ func TestWhatShowsThatANodeHasRun(t *testing.T) {
 	})
 }
 
-// The result has three counts of the broker's log dirs: all that the metadata knows, those of them that weren't given to kafsck, and
-// those that the operator should still give, according to log.dirs or the metadata. So "2 1 1" is two known disks, of which one wasn't
+// The result has three counts of the broker's log dirs: how many the metadata knows, how many of these weren't given to kafsck, and
+// how many the operator should still give, according to log.dirs or the metadata. So "2 1 1" is two known disks, of which one wasn't
 // given and is asked for. "unknown" means that neither source lists the log dirs.
 func TestCountingDisks(t *testing.T) {
 	twoDisks := With{KRaft(0), Register(0, "0", "b"), Topic("u", 0), OnDisk("u", "b")}

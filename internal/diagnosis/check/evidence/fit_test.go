@@ -262,7 +262,7 @@ func TestLookInto(t *testing.T) {
 }
 
 // The configuration, the release and the log dir must agree on ZooKeeper or KRaft. The log dir is from a broker with ZooKeeper, unless
-// single makes it that of the only node of a KRaft cluster. onlyVoter and onlyBroker are KRaft configurations, and "" means no finding.
+// single gives it to the only node of a KRaft cluster. onlyVoter and onlyBroker are KRaft configurations, and "" means no finding.
 func TestTheModeOfALogDir(t *testing.T) {
 	const mismatch = "mode-mismatch"
 	withID := Meta("version=0 broker.id=0 directory.id=" + DiskID("0").String())
@@ -568,7 +568,7 @@ func TestRoomRepeatsTheCheckOfOneDisk(t *testing.T) {
 }
 
 // The finding says that startup "may fail" with little room, and that the broker "fails at its first write" with none. For a read-only
-// mount, it adds that the disk perhaps "only holds a copy". The result has those of the phrases that it contains.
+// mount, it adds that the disk perhaps "only holds a copy". The result lists the phrases that were found.
 func TestTheFindingAboutAFullDisk(t *testing.T) {
 	const size, block = 1 << 30, 4096
 	disk := func(space logdir.Space) Change {
@@ -619,7 +619,7 @@ func TestWhatShowsThatALogDirIsACopy(t *testing.T) {
 
 // t-0 was moved to the disk b, but the first log dir still lists it in its cleaner-offset-checkpoint. The message says either that the
 // "next compaction" adds a second line in b, or that this checkpoint lists the partition "and so does" the one in b. For several
-// partitions, it adds "it has 2 such lines". The result has those of the phrases that it contains.
+// partitions, it adds "it has 2 such lines". The result lists the phrases that were found.
 func TestTheMessageAboutSurplusCleanerLines(t *testing.T) {
 	moved := With{single, compacted, gone, CleanedTo(1)}
 	rows{

@@ -311,7 +311,7 @@ func TestTheFindingAboutAReplacedLog(t *testing.T) {
 }
 
 // A command that has already read a log passes its summary of the batches in Known.Maps, so that the file isn't read again. Here 0.log
-// has the offsets 0 and 1, but the summary is that of a log with only offset 0. Offset 1 is reported as lost, which shows that the
+// has the offsets 0 and 1, but the summary describes a log with only offset 0. Offset 1 is reported as lost, which shows that the
 // summary was used instead of the file.
 func TestAKnownMapReplacesTheFile(t *testing.T) {
 	short := Changed(t, "a")

@@ -459,7 +459,7 @@ func TestWhichBatchesAreMisfits(t *testing.T) {
 }
 
 // If files are given without their partition directory, only their names tell where each log begins and ends. The result has each log's
-// base offset and that of the next one (-1 for none), or "unnamed". Each log also reports the allocated bytes of its file.
+// base offset and the next base offset (-1 for none), or "unnamed". Each log also reports the allocated bytes of its file.
 func TestLogsOfSingleFiles(t *testing.T) {
 	c := Changed(t, "ab|c", Copy("0.log", "t-0/-0000000000000000005.log"))
 	for names, want := range map[string]string{

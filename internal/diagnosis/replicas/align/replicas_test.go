@@ -601,7 +601,7 @@ func wrapper(offsets ...int64) Change {
 	return With{Write("0.log", batchtest.NewWrapper(1, batchtest.Snappy, batchtest.Compression{}, messages...).Append(nil)), Empty("0.*index")}
 }
 
-// Compaction shrinks the offsets of a compressed v1 message to those of its remaining records, which wrapper lists. The shorter message
+// After compaction, a compressed v1 message only spans its remaining records, whose offsets wrapper lists. The shorter message
 // is still a version of the longer one. Each record has a key of its own, so a missing one is a loss. The result has "ok" or the offsets
 // of the whole message for each replica.
 func TestVersionsOfACompressedMessage(t *testing.T) {
