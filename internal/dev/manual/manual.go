@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -61,6 +62,18 @@ func Read(tb testing.TB, page string) string {
 		tb.Fatal(err)
 	}
 	return string(text)
+}
+
+var releaseHeading = regexp.MustCompile(`(?m)^## (v\d\S*)`)
+
+// Version returns the tag of the newest release in the changelog, such as v1.2.3.
+func Version(tb testing.TB) string {
+	tb.Helper()
+	match := releaseHeading.FindStringSubmatch(Read(tb, "CHANGELOG.md"))
+	if match == nil {
+		tb.Fatal("no heading of CHANGELOG.md is a version")
+	}
+	return match[1]
 }
 
 // Blocks returns the code blocks of a page, in order.

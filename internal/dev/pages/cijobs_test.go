@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -103,49 +102,5 @@ func TestCIJobsPassACloneAndFailForEachCutLog(t *testing.T) {
 	}
 	if jobs < 2 {
 		t.Errorf("%s has only %d jobs", ciPage, jobs)
-	}
-}
-
-var (
-	// pinnedCommit matches a full hash, because a server refuses to send a commit by an abbreviated one.
-	pinnedCommit = regexp.MustCompile(`KAFSCK_COMMIT: [0-9a-f]{40}\n`)
-	installStep  = regexp.MustCompile(`(?m)^ *(?:- )?((?:git|go) .*)$`)
-)
-
-// The jobs install the commit that they name, although the repository has a newer one.
-func TestCIJobsInstallThePinnedCommit(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed")
-	}
-	origin := t.TempDir()
-	pinned, err := manual.RunStep(t, origin, `
-		git -c init.defaultBranch=main init -q
-		for build in pinned newer; do
-			echo $build > build && git add build
-			git -c user.name=test -c user.email=test@example.com commit -qm $build
-		done
-		git rev-parse HEAD~`)
-	if err != nil {
-		t.Fatalf("%v: %s", err, pinned)
-	}
-	for _, job := range manual.Blocks(t, ciPage) {
-		if job.Language != "yaml" {
-			continue
-		}
-		if !pinnedCommit.MatchString(job.Text) {
-			t.Errorf("%s: KAFSCK_COMMIT isn't a full hash", job.Section())
-		}
-		script := []string{
-			"KAFSCK_GIT='file://" + origin + "'",
-			"KAFSCK_COMMIT=" + strings.TrimSpace(pinned),
-			`go() { echo "installed $(cat "$2/build")"; }`, // stands in for "go -C DIR install ."
-		}
-		for _, m := range installStep.FindAllStringSubmatch(job.Text, -1) {
-			script = append(script, m[1])
-		}
-		out, err := manual.RunStep(t, t.TempDir(), strings.Join(script, "\n"))
-		if err != nil || !strings.Contains(out, "installed pinned") {
-			t.Errorf("%s: %v\n%s", job.Section(), err, out)
-		}
 	}
 }

@@ -36,7 +36,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{"docs/schemas.md", "Find the records that don't decode", "sh", "internal/dev/recipes with a topic that has schemas"},
 	{"docs/recipes.md", "Get the latest value of each key", "sh", "internal/dev/recipes with DuckDB"},
 	{"docs/recipes.md", "Replay an export into a topic", "sh", "internal/dev/recipes with a real broker"},
-	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module"},
+	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module, with a tagged copy of the repository"},
 	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
 	{"docs/fleet.md", "Run it on a schedule", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
 	{"docs/install.md", "Installing", "sh", "internal/dev/recipes, which installs kafsck from git and builds the packages"},
@@ -134,6 +134,25 @@ func TestEveryInstallationIsStatic(t *testing.T) {
 			if !strings.Contains(build[1], "CGO_ENABLED=0") {
 				t.Errorf("%s: %s may link the C library", page, build[0])
 			}
+		}
+	}
+}
+
+func TestPagesInstallTheVersionOfTheChangelog(t *testing.T) {
+	want := manual.Version(t)
+	moduleVersion := regexp.MustCompile(`github\.com/kafsck/kafsck@(v[\w.-]*\w)`)
+	var installers []string
+	for _, page := range manual.Pages(t) {
+		for _, match := range moduleVersion.FindAllStringSubmatch(manual.Read(t, page), -1) {
+			installers = append(installers, page)
+			if match[1] != want {
+				t.Errorf("%s installs %s, but the changelog describes %s", page, match[1], want)
+			}
+		}
+	}
+	for _, page := range []string{ciPage, "docs/fixtures.md"} {
+		if !slices.Contains(installers, page) {
+			t.Errorf("%s installs no fixed version", page)
 		}
 	}
 }

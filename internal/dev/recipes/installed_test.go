@@ -12,9 +12,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/manual"
 )
 
-// repository returns a new git repository with the committed files, tagged v0.0.1.
+// repository returns a new git repository with the committed files, tagged with the changelog's version.
 func repository(t *testing.T) string {
 	dir := t.TempDir()
 	t.Setenv("GIT_ALLOW_PROTOCOL", "file")
@@ -22,7 +23,7 @@ func repository(t *testing.T) string {
 		git -C "$0" archive HEAD | tar -x
 		git init -q && git -c core.compression=0 add -Af
 		git -c user.name=test -c user.email=test@example.com -c gc.auto=0 commit -qm test
-		git tag v0.0.1 && git remote add origin "$PWD"`, filepath.Join(fixture.Root(), ".."))
+		git tag "$1" && git remote add origin "$PWD"`, filepath.Join(fixture.Root(), ".."), manual.Version(t))
 	return dir
 }
 
@@ -47,29 +48,81 @@ func requireMainJob(t *testing.T, bin string) {
 	output(t, dir, "kafsck", "sanity-check", "n1")
 }
 
-// go install works from a git URL, and downloads no fixtures.
+const module = "github.com/kafsck/kafsck"
+
+// useMirror makes Go fetch kafsck from a git repository, in the way that docs/ci.md describes. The libraries come from this
+// machine's module cache, so nothing needs a network. It returns a new module cache, which keeps the test's tag out of the real one.
+func useMirror(t *testing.T, mirror string) (modules string) {
+	t.Helper()
+	output(t, mirror, "go", "mod", "download")
+	goEnv := func(name string) string { return strings.TrimSpace(output(t, mirror, "go", "env", name)) }
+	modules = t.TempDir()
+	for name, value := range map[string]string{
+		// Outside the module, the go on the PATH wouldn't switch to the release that go.mod asks for.
+		"PATH":       filepath.Join(goEnv("GOROOT"), "bin") + string(os.PathListSeparator) + os.Getenv("PATH"),
+		"GOPROXY":    "file://" + goEnv("GOMODCACHE") + "/cache/download",
+		"GOSUMDB":    "off",
+		"GOPRIVATE":  module,
+		"GONOPROXY":  module, // the user's own setting would override GOPRIVATE
+		"GOMODCACHE": modules,
+		// go tool ignores build flags, so without them it shares the build of go install.
+		"GOFLAGS":           "-modcacherw",
+		"GIT_CONFIG_GLOBAL": filepath.Join(t.TempDir(), "gitconfig"),
+	} {
+		t.Setenv(name, value)
+	}
+	output(t, mirror, "git", "config", "--global", "url.file://"+mirror+".insteadOf", "https://"+module)
+	return modules
+}
+
+var installStep = regexp.MustCompile(`(?m)^ *- (?:run: )?(go install .*)$`)
+
+// installAsJobsDo runs the step that installs kafsck for each job of docs/ci.md, and returns the directory of the program.
+func installAsJobsDo(t *testing.T) (bin string) {
+	t.Helper()
+	for _, job := range manual.Blocks(t, "docs/ci.md") {
+		if job.Language != "yaml" {
+			continue
+		}
+		step := installStep.FindStringSubmatch(job.Text)
+		if step == nil {
+			t.Fatalf("%s doesn't install kafsck", job.Section())
+		}
+		bin = t.TempDir()
+		output(t, bin, "env", "GOBIN="+bin, "sh", "-ec", step[1])
+		if out := output(t, bin, "./kafsck", "version"); !strings.HasPrefix(out, "kafsck "+manual.Version(t)+"\n") {
+			t.Errorf("%s installs %s", job.Section(), out)
+		}
+	}
+	if bin == "" {
+		t.Fatal("docs/ci.md has no job")
+	}
+	return bin
+}
+
+// The manual's commands install the tagged release, although the repository has a later commit, and download no fixtures.
 func TestInstalledFromGit(t *testing.T) {
-	// The module has a version here, so Go compiles all its packages again.
-	const unoptimised = "-gcflags=github.com/kafsck/kafsck/...=-N -l -dwarf=false"
-	source, dir := repository(t), t.TempDir()
-	output(t, source, "go", "mod", "download")
-	cache := strings.TrimSpace(output(t, dir, "go", "env", "GOMODCACHE"))
-	output(t, dir, "env", "CGO_ENABLED=0", "GOBIN="+dir, "GOMODCACHE="+filepath.Join(dir, "modules"),
-		"GOPROXY=file://"+cache+"/cache/download", "GOSUMDB=off", "GONOPROXY=github.com/kafsck/kafsck",
-		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+source+".insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/kafsck/kafsck",
-		filepath.Join(strings.TrimSpace(output(t, source, "go", "env", "GOROOT")), "bin", "go"),
-		"install", "-trimpath", "-modcacherw", unoptimised, "github.com/kafsck/kafsck@v0.0.1")
-	requireNoFixtures(t, filepath.Join(dir, "modules", "cache", "download", "github.com", "kafsck", "kafsck", "@v", "v0.0.1.zip"))
+	source := repository(t)
+	output(t, source, "git", "-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "gc.auto=0", "commit", "--allow-empty", "-qm", "later")
+	later := strings.TrimSpace(output(t, source, "git", "rev-parse", "--short=12", "HEAD"))
+	modules := useMirror(t, source)
+	bin := installAsJobsDo(t)
+	requireNoFixtures(t, filepath.Join(modules, "cache", "download", module, "@v", manual.Version(t)+".zip"))
+	if out := output(t, bin, "go", "list", "-m", module+"@"+later); !strings.HasSuffix(out, "-"+later+"\n") {
+		t.Errorf("the commit %s is %s", later, out)
+	}
+	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Run("go tool", func(t *testing.T) { tryGo(newProject(t)) })
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
 	}
-	requireMainJob(t, dir)
+	requireMainJob(t, bin)
 }
 
 // requireNoFixtures checks the archive of a module. A go.mod in each testdata directory keeps that out of it.
-func requireNoFixtures(t *testing.T, module string) {
+func requireNoFixtures(t *testing.T, path string) {
 	t.Helper()
-	archive, err := zip.OpenReader(module)
+	archive, err := zip.OpenReader(path)
 	if err != nil {
 		t.Fatal(err)
 	}
