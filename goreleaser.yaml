@@ -70,8 +70,14 @@ archives:
         info: *info
       - src: docs/install/*
         info: *info
-      - src: docs/recipes/*
+      - src: docs/recipes/*.*
         info: *info
+      - src: docs/recipes/kafsck-textconv # git runs it as a program
+        info:
+          owner: root
+          group: root
+          mode: 0755
+          mtime: "{{ .CommitDate }}"
       - src: docs/reference/*
         info: *info
       - src: testdata/example
@@ -237,9 +243,16 @@ nfpms:
       - src: docs/install/*
         dst: /usr/share/doc/kafsck/docs/install/
         file_info: *file
-      - src: docs/recipes/*
+      - src: docs/recipes/*.*
         dst: /usr/share/doc/kafsck/docs/recipes/
         file_info: *file
+      - src: docs/recipes/kafsck-textconv
+        dst: /usr/share/doc/kafsck/docs/recipes/kafsck-textconv
+        file_info:
+          mode: 0755
+          owner: root
+          group: root
+          mtime: "{{ .CommitDate }}"
       - src: docs/reference/*
         dst: /usr/share/doc/kafsck/docs/reference/
         file_info: *file

@@ -131,6 +131,7 @@ func TestArchPackage(t *testing.T) {
 		}
 	}
 	requireNoDesignNotes(t, filepath.Join(dir, "pkg/usr/share/doc/kafsck"))
+	requireRecipes(t, filepath.Join(dir, "pkg/usr/share/doc/kafsck"))
 	if info := read(t, filepath.Join(dir, "aur", ".SRCINFO")); !strings.Contains(info, "\tpkgver = 1.2.3\n") {
 		t.Error(info)
 	}
@@ -142,6 +143,19 @@ func requireNoDesignNotes(t *testing.T, installed string) {
 	for _, name := range []string{"CONTRIBUTING.md", "docs/dev"} {
 		if _, err := os.Stat(filepath.Join(installed, name)); err == nil {
 			t.Errorf("the package contains %s", name)
+		}
+	}
+}
+
+// requireRecipes checks that an installed manual has every committed recipe, and that git can run kafsck-textconv.
+func requireRecipes(t *testing.T, installed string) {
+	t.Helper()
+	committed := output(t, filepath.Join(fixture.Root(), ".."), "git", "ls-tree", "-r", "--name-only", "HEAD", "docs/recipes")
+	for name := range strings.FieldsSeq(committed) {
+		info, err := os.Stat(filepath.Join(installed, name))
+		must(t, err)
+		if info.Name() == "kafsck-textconv" && info.Mode()&0o100 == 0 {
+			t.Errorf("%s has the mode %v", name, info.Mode())
 		}
 	}
 }
@@ -187,4 +201,5 @@ func TestFormula(t *testing.T) {
 	dir := packaged(t)
 	run(t, filepath.Join(dir, "kafsck-1.2.3"), "ruby", "-e", brew, filepath.Join(dir, "brew"), filepath.Join(dir, "tap", "Formula", "kafsck.rb"))
 	requireNoDesignNotes(t, filepath.Join(dir, "brew/share/doc/kafsck"))
+	requireRecipes(t, filepath.Join(dir, "brew/share/doc/kafsck"))
 }

@@ -134,9 +134,9 @@ func requireNoFixtures(t *testing.T, path string) {
 	}
 }
 
-// The deb of a snapshot works. Only this machine's target is built.
+// The deb of a snapshot works, and its archive has the recipes too. Only this machine's target is built.
 func TestInstalledFromSnapshot(t *testing.T) {
-	source, root := repository(t), t.TempDir()
+	source, root, unpacked := repository(t), t.TempDir(), t.TempDir()
 	path := filepath.Join(source, "goreleaser.yaml")
 	config := regexp.MustCompile(`goos: \[.*\n\s+goarch: .*`).ReplaceAllString(read(t, path), "targets: [linux_"+runtime.GOARCH+"]")
 	if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
@@ -146,13 +146,14 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	output(t, filepath.Join(fixture.Root(), ".."), quickBuild, "build", "-modfile=.ci/tools/goreleaser.mod", "-o", goreleaser, "tool")
 	// With these settings the generator of the man pages shares the build of the program.
 	flags := "GOFLAGS=-trimpath " + os.Getenv("GOFLAGS")
-	output(t, source, "env", "CGO_ENABLED=0", flags, goreleaser, "release", "--snapshot", "--skip=sbom,archive")
+	output(t, source, "env", "CGO_ENABLED=0", flags, goreleaser, "release", "--snapshot", "--skip=sbom")
 	if fields := output(t, source, "sh", "-ec", "dpkg-deb --field dist/kafsck_*.deb"); strings.Contains(fields, "Architecture-Variant") {
 		t.Errorf("apt may reinstall this package endlessly:\n%s", fields)
 	}
 	deb := filepath.Join(t.TempDir(), "kafsck.deb")
 	output(t, source, "sh", "-ec", `mv dist/kafsck_*.deb "$0"`, deb)
 	output(t, source, "dpkg-deb", "--extract", deb, root)
+	output(t, source, "sh", "-ec", `tar -xzf dist/kafsck_*.tar.gz --strip-components=1 -C "$0"`, unpacked)
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
 	}
@@ -163,6 +164,8 @@ func TestInstalledFromSnapshot(t *testing.T) {
 		read(t, filepath.Join(root, "usr/share/doc/kafsck", page))
 	}
 	requireNoDesignNotes(t, filepath.Join(root, "usr/share/doc/kafsck"))
+	requireRecipes(t, filepath.Join(root, "usr/share/doc/kafsck"))
+	requireRecipes(t, unpacked)
 	output(t, root, "diff", "-r", filepath.Join(fixture.Root(), "example"), "usr/share/doc/kafsck/testdata/example")
 	requireMainJob(t, filepath.Join(root, "usr", "bin"))
 	t.Run("under systemd", func(t *testing.T) { tryUnit(t, deb) })
