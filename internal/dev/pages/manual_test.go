@@ -39,7 +39,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module, with a tagged copy of the repository"},
 	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
 	{"docs/fleet.md", "Run it on a schedule", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
-	{"docs/install.md", "Installing", "sh", "internal/dev/recipes, which installs kafsck from git and builds the packages"},
+	{"docs/install.md", "Build it", "sh", "internal/dev/recipes, which installs kafsck from git and builds the packages"},
 	{"README.md", "kafsck", "sh", "TestReadmesFirstCommand; the other command runs these tests"},
 }
 
