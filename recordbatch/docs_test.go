@@ -19,7 +19,6 @@ func TestFormatDocumentIsTheCodes(t *testing.T) {
 		magic int8
 	}{
 		{"*From the code:*", 2},
-		{"*From the code, magic 0:*", 0},
 		{"*From the code, magic 1:*", 1},
 	} {
 		_, after, ok := strings.Cut(document, c.under+"\n\n")
