@@ -61,8 +61,8 @@ func (plan *Plan) Unloadable() *Unloadable {
 		}
 		if source := loadable(p.Seen); source != nil {
 			prefer = append(prefer, ask.PreferFlags(source)...)
-		} else if !p.Seen.AllSeen() && !p.Seen.InCurrentLeadersFile {
-			// Some replicas weren't given, and no current --leaders file shows whether one of them leads.
+		} else if p.Seen.UnreadReplicas().Any() && !p.Seen.InCurrentLeadersFile {
+			// Some replicas weren't read, and no current --leaders file shows whether one of them leads.
 			mayBeLed = true
 		} else if p.Seen.InCurrentLeadersFile && p.Seen.RunningLeader >= 0 && left[0].Seen.MayLead() {
 			// That file shows a running leader, but this replica could be elected before it has fetched the log again.

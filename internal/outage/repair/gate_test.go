@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding/advice"
@@ -56,4 +57,29 @@ func TestAnEmptyDiskOfAPeerIsMountedFirst(t *testing.T) {
 	o := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).newDisk(1).leaders(offline).plan()
 	o.offers(byHand, fromBackup+" --fill", giveUp)
 	repairtest.Mentions(t, o.NextStep(o.decision()).Instruction, o.s.Dirs[1], true)
+}
+
+// An outdated digest must lead to the same decisions and problems as no digest, unless it has some of the records.
+func TestAnOutdatedDigestShowsNoAbsence(t *testing.T) {
+	for name, accident := range map[string]func(*scene){
+		"a hole":       func(s *scene) { s.zero(0, 0).zero(1, 0) },
+		"a lost disk":  func(s *scene) { s.remove("?/t-0").remove("?/*-checkpoint").cleanShutdown(0) },
+		"a lost start": func(s *scene) { s.remove("?/t-0/*00.log") },
+	} {
+		summary := func(s *scene) (all []string) {
+			o := s.restartedSinceDigest(1).plan()
+			for _, d := range o.Decisions {
+				all = append(all, string(d.Kind), o.gist(d.Recommended))
+			}
+			remedies, _ := o.Remedies()
+			for _, r := range remedies {
+				all = append(all, fmt.Sprint(r.Code, r.Unseen, r.AllSeen))
+			}
+			return append(all, fmt.Sprint(len(o.Steps), o.Unseen))
+		}
+		with, without := kraft(t, "ab|c", "ab|c"), kraft(t, "ab|c", "ab|c")
+		accident(with)
+		accident(without)
+		repairtest.Equal(t, name, fmt.Sprint(summary(with.digest(1))), fmt.Sprint(summary(without.only("0"))))
+	}
 }

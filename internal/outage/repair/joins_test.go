@@ -27,6 +27,8 @@ func TestAJoinGivesAllReplicasAllRecords(t *testing.T) {
 
 func TestAnUnseenReplicaComesBeforeAJoin(t *testing.T) {
 	damagedCompacted(t, ".123|456|7").only("0", "1").plans(unseenReplica)
+	damagedCompacted(t).digest(1).plan().asks("")
+	damagedCompacted(t).digest(1).restartedSinceDigest(1).plan().asks(whoLeads)
 }
 
 func TestWithZooKeeperAJoinIsOfferedAtOnce(t *testing.T) {

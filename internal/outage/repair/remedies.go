@@ -59,8 +59,8 @@ type Remedy struct {
 	LikelyLogStart int64
 	// Tiered means that some of them may be in remote storage.
 	Tiered bool
-	// Unseen are the brokers whose replicas weren't compared. AllSeen means that every replica is known
-	// to have been compared.
+	// Unseen are the brokers whose replicas are unread. AllSeen means that every replica is known
+	// to have been read.
 	Unseen  []int32
 	AllSeen bool
 	// Indexes are the paths that rebuild-index gets.
@@ -261,8 +261,9 @@ func (a *adviser) complete(remedy *Remedy, r *planned.Replica) {
 	remedy.LikelyLogStart = situation.LogStartOf(r.Seen.Listing).Likely
 	remedy.StartUnknown = seen.StartUnknownIn(r.Seen)
 	remedy.Tiered = r.Seen.Config.RemoteStorage.Value
-	remedy.Unseen = seen.Unseen()
-	remedy.AllSeen = seen.AllSeen()
+	unread := seen.UnreadReplicas()
+	remedy.Unseen = unread.Brokers
+	remedy.AllSeen = !unread.Any()
 	a.adviseReplica(remedy, r)
 	remedy.replica = r
 	remedy.inNoCopy = remedy.withoutSnapshot(seen, a.lost[r.Partition])

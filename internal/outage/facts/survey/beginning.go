@@ -12,7 +12,7 @@ func (p *Partition) markUnexpiredBeginnings() {
 		}
 		presumed := r.State.PresumedExpired
 		hasSome := func(other *Replica) bool { return other.PresentOffsets().Intersect(presumed) != nil }
-		if !p.AllSeen() || slices.ContainsFunc(p.Replicas, hasSome) {
+		if p.UnreadReplicas().Any() || slices.ContainsFunc(p.Replicas, hasSome) {
 			r.Missing = r.Missing.Plus(presumed)
 		}
 	}

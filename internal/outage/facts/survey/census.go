@@ -216,7 +216,7 @@ func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) 
 		}
 		// The comparison suffices if no other replica is unknown. An empty replica that can't be elected before it has
 		// caught up (MayLead) does no harm in any case.
-		othersKnown := p.AllSeen() || p.InCurrentLeadersFile // all replicas were given, or --leaders is current
+		othersKnown := !p.UnreadReplicas().Any() || p.InCurrentLeadersFile // all replicas were read, or --leaders is current
 		alreadyReported := r.CheckResult.Problem() != nil
 		return othersKnown || !r.MayLead() || alreadyReported
 	})

@@ -62,13 +62,13 @@ func (p *Partition) compareKeys(ctx context.Context) error {
 // unseenReplicaMayExplain reports whether the unproved losses may be ignored. A loss is Unproved if the keys could also
 // have been deleted: a lacks the value of k and b has it, but b may have missed the tombstone for k.
 //
-// Ignoring them requires an assigned replica that wasn't given (Unseen), which may show that the keys were really
+// Ignoring them requires an assigned replica that wasn't given, which may show that the keys were really
 // deleted. It also requires that no copy has a proved loss or other damage. With other damage, a repair copies batches
 // between the replicas, and could spread the gaps of a copy that was wrongly taken for complete.
 func (p *Partition) unseenReplicaMayExplain(states []align.Difference) bool {
 	proved := func(a align.Difference) bool { return a.Lost.Minus(a.Unproved) != nil }
 	lostRecords := func(r *Replica) bool { return r.Missing != nil || r.TailDamaged }
-	return len(p.Unseen()) > 0 && !slices.ContainsFunc(states, proved) && !slices.ContainsFunc(p.Replicas, lostRecords)
+	return len(p.withoutCopy()) > 0 && !slices.ContainsFunc(states, proved) && !slices.ContainsFunc(p.Replicas, lostRecords)
 }
 
 // Unloadable reports whether the group coordinator can't load this replica of __consumer_offsets. It has missed the

@@ -57,7 +57,7 @@ func (p *Partition) mayLeadWithTornEnd(r *Replica) bool {
 		return false
 	}
 	// If a current --leaders file shows that the partition is offline, the rules in unproven.go apply.
-	return !p.InCurrentLeadersFile && p.unreadOnOtherBrokers().Any() && !p.awaitsMetadataLog(r)
+	return !p.InCurrentLeadersFile && p.UnreadReplicas().Any() && !p.awaitsMetadataLog(r)
 }
 
 // awaitsMetadataLog reports whether startup is already held back until the operator gives the disk with a node's metadata log.
@@ -96,7 +96,7 @@ func (r *Replica) tornEndProblem() *facts.Problem {
 func (p *Partition) AllLostPower() bool {
 	isElsewhere := func(r *Replica) bool { return r.LogDir == nil }
 	lostPower := func(r *Replica) bool { return r.LogDir.PowerCut == facts.LostPower }
-	allAreHere := len(p.Unseen()) == 0 && !slices.ContainsFunc(p.Replicas, isElsewhere)
+	allAreHere := len(p.withoutCopy()) == 0 && !slices.ContainsFunc(p.Replicas, isElsewhere)
 	return allAreHere && p.AllMayHaveCrashed() && slices.ContainsFunc(p.Local(), lostPower)
 }
 

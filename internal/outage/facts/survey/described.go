@@ -156,11 +156,11 @@ func (p *Partition) WaitsForEmpty() bool {
 	mayLeadEmpty := func(r *Replica) bool { return r.DirectoryMissing() && r.MayLead() }
 	// All given copies are empty (Verdict.End is their highest log end), but the replicas that weren't given may have
 	// records.
-	return offline && !p.AllSeen() && p.Verdict.End == 0 && slices.ContainsFunc(p.Local(), mayLeadEmpty)
+	return offline && p.UnreadReplicas().Any() && p.Verdict.End == 0 && slices.ContainsFunc(p.Local(), mayLeadEmpty)
 }
 
 // WaitsForEmptyText says what startup does to such a partition, which it calls by a name.
 func (p *Partition) WaitsForEmptyText(name string) string {
 	return fmt.Sprintf("%s is on no disk of %s, which is its next leader, so the replicas on %s would be emptied",
-		name, p.Local()[0].Title(), Brokers(p.Unseen()))
+		name, p.Local()[0].Title(), Brokers(p.UnreadReplicas().Brokers))
 }

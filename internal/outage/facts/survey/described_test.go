@@ -111,7 +111,7 @@ func TestABrokerWithTheDeletedTopicHasNothingOfTheNewOne(t *testing.T) {
 	s := newSite(t, "a b", describe("t", newID, 2, 2), secondTopic, describe("u", otherID, 2, 2), withID("1/t-0", newID))
 	c := s.survey()
 	i := slices.IndexFunc(c.Partitions, func(p *Partition) bool { return p.TopicID == newID })
-	if unseen := c.Partitions[i].Unseen(); !slices.Equal(unseen, nodes(2)) {
+	if unseen := c.Partitions[i].UnreadReplicas().Brokers; !slices.Equal(unseen, nodes(2)) {
 		t.Errorf("the unseen brokers are %v", unseen)
 	}
 }

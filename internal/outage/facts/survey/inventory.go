@@ -110,7 +110,7 @@ func FilesOf(p *logdir.Partition) (files []inventory.File) {
 func (c *Cluster) addRemoteAbsent() {
 	for _, p := range c.Partitions {
 		metadata := p.Replicas[0].LogDir.Evidence.Cluster
-		for _, node := range p.Unseen() {
+		for _, node := range p.withoutCopy() {
 			b := c.Digest(node)
 			if !coversAllLogDirs(b, metadata, node) {
 				continue

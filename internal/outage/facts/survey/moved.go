@@ -27,5 +27,5 @@ func (p *Partition) leaderHasDeleted(offset int64) bool {
 	}
 	electable := p.Where(func(r *Replica) bool { return r.MayLead() })
 	stillServes := func(r *Replica) bool { return max(r.LogStart, r.Start()) <= offset }
-	return p.AllSeen() && electable != nil && !slices.ContainsFunc(electable, stillServes)
+	return p.hasCopyOfEach() && electable != nil && !slices.ContainsFunc(electable, stillServes)
 }

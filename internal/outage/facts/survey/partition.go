@@ -85,22 +85,20 @@ func (p *Partition) Local() []*Replica {
 	return p.Where(func(r *Replica) bool { return r.LogDir != nil })
 }
 
-// Unseen returns the brokers that may have a replica which isn't among the copies.
-func (p *Partition) Unseen() []int32 {
-	isSeen := func(node int32) bool { return p.OnBroker(node) != nil || slices.Contains(p.withDeletedTopic, node) }
-	return slices.DeleteFunc(slices.Sorted(slices.Values(p.Assigned)), isSeen)
+// withoutCopy returns the assigned brokers whose replicas aren't among the copies. A copy may be an outdated digest, so advice
+// asks UnreadReplicas instead.
+func (p *Partition) withoutCopy() []int32 {
+	hasCopy := func(node int32) bool { return p.OnBroker(node) != nil || slices.Contains(p.withDeletedTopic, node) }
+	return slices.DeleteFunc(slices.Sorted(slices.Values(p.Assigned)), hasCopy)
 }
 
-// AllSeen reports whether the copies are known to include every replica.
-func (p *Partition) AllSeen() bool {
+// hasCopyOfEach reports whether the copies are known to include every replica, however old they are.
+func (p *Partition) hasCopyOfEach() bool {
 	// Graylog's journal has no other replica.
 	ofGraylog := func(r *Replica) bool { return r.LogDir != nil && r.LogDir.Evidence.Broker.Mode == evidence.Graylog }
-	allAssigned := p.Assigned != nil && len(p.Unseen()) == 0
+	allAssigned := p.Assigned != nil && len(p.withoutCopy()) == 0
 	return allAssigned || slices.ContainsFunc(p.Replicas, ofGraylog)
 }
-
-// HasUnseenReplica reports whether a replica is known to exist that isn't among the copies.
-func (p *Partition) HasUnseenReplica() bool { return p.Assigned != nil && !p.AllSeen() }
 
 // InFull reports whether the check of each replica by itself, which runs before the comparison, has read all logs of
 // all available replicas. A quick check reads only some of them.
@@ -141,7 +139,7 @@ func (p *Partition) Vanished() bool {
 		checkpointWouldListIt := files.Listing.Checkpoint(logdir.KindHighWatermarks).OK() && !wasOnLostDisk
 		return !r.DirectoryMissing() || checkpointWouldListIt
 	}
-	return p.AllSeen() && p.Verdict.End == 0 && !slices.ContainsFunc(p.Replicas, leftTrace)
+	return !p.UnreadReplicas().Any() && p.Verdict.End == 0 && !slices.ContainsFunc(p.Replicas, leftTrace)
 }
 
 // examine determines who may lead the partition, and compares the offsets and the contents of its copies.
@@ -368,7 +366,7 @@ func (p *Partition) cleanerProgress() cleanerProgress {
 		certain:        slices.ContainsFunc(p.Replicas, func(r *Replica) bool { return r.anyCopyShowsCompaction }),
 		reach:          p.CleanedTo(),
 		allRead:        p.InFull(),
-		allCheckpoints: p.AllSeen() && !uncheckpointed && !p.cleanedPastCheckpoints,
+		allCheckpoints: p.hasCopyOfEach() && !uncheckpointed && !p.cleanedPastCheckpoints,
 	}
 }
 

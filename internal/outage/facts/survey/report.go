@@ -178,7 +178,7 @@ func (p *Partition) staysOutOfSync(r *Replica) bool {
 func (p *Partition) MayLeadEmpty(r *Replica) bool {
 	// RunningLeader is a running broker that leads or is in sync, or −1 if none is known. One may run nevertheless if
 	// the --leaders file was saved before these brokers stopped, and not every replica was given.
-	unseenMayRun := p.LeadersFileOutdated && !p.AllSeen()
+	unseenMayRun := p.LeadersFileOutdated && p.UnreadReplicas().Any()
 	othersMayRun := p.RunningLeader >= 0 || unseenMayRun
 	// Its log dir was given, its directory is gone, and no file shows that its log ever had a record.
 	traceless := r.LogDir != nil && r.DirectoryMissing() && r.HighestKnownEnd() == 0

@@ -111,7 +111,7 @@ func (c *Cluster) reportDoubts() {
 				return p.isOtherCopy(o, r) && o.Start() <= r.Start() && o.IntactEnd() >= r.Listing.NewestBase()
 			}
 			c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
-				Partition: p.Name.String(), Replica: r.CheckResult, Others: p.Unseen(), Doubt: doubt,
+				Partition: p.Name.String(), Replica: r.CheckResult, Others: p.UnreadReplicas().Brokers, Doubt: doubt,
 				Evidence: endEvidence(slices.ContainsFunc(p.Replicas, coversLog), false /* no repair has closed the gap */, p.isAssumedComplete()),
 			})
 		}
@@ -124,8 +124,12 @@ func (c *Cluster) reportDoubts() {
 func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence {
 	saved := p.cluster.Leaders.Saved // when the --leaders file was saved
 	gapEnd := gap.End()              // 0 without a gap
-	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.IntactEnd() >= gapEnd }
-	allOthersSeen := p.AllSeen() && len(p.othersThan(r)) > 0
+	unread := p.UnreadReplicas()
+	isWitness := func(o *Replica) bool {
+		isOutdated := slices.Contains(unread.Brokers, o.Node)
+		return p.isOtherCopy(o, r) && !isOutdated && o.IntactEnd() >= gapEnd
+	}
+	allOthersSeen := !unread.Any() && len(p.othersThan(r)) > 0
 	confirmed := allOthersSeen || slices.ContainsFunc(p.Replicas, isWitness)
 	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.LogDir)
 	return endEvidence(confirmed, repaired, p.isAssumedComplete())
@@ -144,7 +148,7 @@ func (c *Cluster) reportAssumed() {
 		for _, r := range p.Local() {
 			if p.mayLeadWithTornEnd(r) || p.presumedRemote(r) != nil {
 				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
-					Partition: p.Name.String(), Replica: r.CheckResult, Others: p.Unseen(), Evidence: facts.ByOperator,
+					Partition: p.Name.String(), Replica: r.CheckResult, Others: p.UnreadReplicas().Brokers, Evidence: facts.ByOperator,
 				})
 			}
 		}

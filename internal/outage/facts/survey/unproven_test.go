@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/diagnosis/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/kafka/topics/message"
 	"github.com/kafsck/kafsck/internal/outage/facts"
 )
 
@@ -115,6 +116,15 @@ var (
 	repaired = together(savedAt(tomorrow), touch("0/t-0/*.log", tomorrow.Add(time.Minute)))
 )
 
+// runsAgain adds a later startup of a broker to the metadata.
+func runsAgain(node int64) step {
+	r := message.Named(message.Metadata(), "RegisterBrokerRecord").New(0)
+	r.Get("brokerId").Int = node
+	r.Get("brokerEpoch").Int = 1000
+	r.Get("fenced").Int = 0
+	return record(r)
+}
+
 func assumeComplete(s *site) { s.AssumeComplete = []string{"t-*"} }
 
 func TestEvidenceForACrashedLeader(t *testing.T) {
@@ -124,6 +134,7 @@ func TestEvidenceForACrashedLeader(t *testing.T) {
 		{"the partition waits for another broker", "ab", after(leaders(-1, 1)), ""},
 		{"a lost directory is a problem of its own", "ab", after(offline, remove("0/t-0")), ""},
 		{"the digest of another broker", "ab ab", after(offline, digested("1")), "copy"},
+		{"that broker has run since", "ab ab", after(kraft(0, 0), offline, digested("1"), runsAgain(1)), "none"},
 		{"the only other replica is gone", "ab ab", after(offline, assigned(0, 1), remove("1/t-0")), "copy"},
 		{"no repair since the file was saved", "ab", after(offline, savedAt(tomorrow)), "none"},
 		{"a repair", "ab", after(offline, repaired), "repair"},

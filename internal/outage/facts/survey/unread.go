@@ -71,7 +71,7 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 		files := r.LogDir.Evidence
 		return p.cluster.disks.areIncomplete(files, p.cluster.Leaders) || r.MayBeOnUnknownDisk() && !hasAllDisks(files)
 	}
-	unread := p.unreadOnOtherBrokers()
+	unread := p.UnreadReplicas()
 	for _, r := range p.Local() {
 		if r.DirectoryMissing() && mayBeMountPoint(r.LogDir.Evidence) && !p.cluster.Fills(r.LogDir.Path) {
 			unread.EmptyDir = r.LogDir.Path
@@ -82,11 +82,12 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 	return unread
 }
 
-func (p *Partition) unreadOnOtherBrokers() UnreadCopies {
+// UnreadReplicas returns the part of the UnreadCopies that is on other brokers. It needs no Verdict.
+func (p *Partition) UnreadReplicas() UnreadCopies {
 	return UnreadCopies{
 		Log:            p.Name.String(),
-		Brokers:        slices.Sorted(slices.Values(slices.Concat(p.Unseen(), p.WithOutdatedDigest()))),
-		UnknownBrokers: p.Assigned == nil && !p.AllSeen(),
+		Brokers:        slices.Sorted(slices.Values(slices.Concat(p.withoutCopy(), p.WithOutdatedDigest()))),
+		UnknownBrokers: p.Assigned == nil && !p.hasCopyOfEach(),
 	}
 }
 

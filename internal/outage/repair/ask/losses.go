@@ -107,7 +107,7 @@ func (q Partition) EmptyLeader() *decision.Decision {
 	elect := func(reason string) advice.Step {
 		return advice.Do(reason+caution, election, q.Commands.DescribeTopics())
 	}
-	others := q.Seen.Unseen()
+	others := q.Seen.UnreadReplicas().Brokers
 	if len(others) == 1 && !mayHaveUploads {
 		reason := "if " + survey.Brokers(others) + " can run, let it lead, and save the output again. Records that only this broker had are lost"
 		d.Choices = []advice.Step{mount, elect(reason), copyFromOthers}

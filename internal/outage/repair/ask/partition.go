@@ -61,7 +61,7 @@ func fillFlags(replicas ...*survey.Replica) (flags advice.Command) {
 // fromRunning returns the choice that takes records from the leader, or from the other replicas of
 // an offline partition.
 func (q Partition) fromRunning(flags ...advice.Word) advice.Step {
-	nodes := q.Seen.UnreadCopies().Brokers
+	nodes := q.Seen.UnreadReplicas().Brokers
 	if q.Seen.RunningLeader >= 0 {
 		nodes = []int32{q.Seen.RunningLeader}
 	}

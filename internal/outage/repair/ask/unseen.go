@@ -17,7 +17,7 @@ import (
 func (q Partition) UnseenReplica(l *rewrite.Log, lost offsets.Spans, elections *refetch.Elections) *decision.Decision {
 	who := "another broker"
 	if q.Seen.Assigned != nil {
-		who = survey.Brokers(q.Seen.UnreadCopies().Brokers)
+		who = survey.Brokers(q.Seen.UnreadReplicas().Brokers)
 	}
 	d := &decision.Decision{
 		Kind: decision.Unseen, Path: l.Replica.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), ShortAdvice: "look for the records on " + who,
@@ -129,7 +129,7 @@ func (q Partition) offerWhileOffline(d *decision.Decision) {
 	} else {
 		q.offerLoss(d, lastResort)
 	}
-	holders := survey.Brokers(q.Seen.UnreadCopies().Brokers)
+	holders := survey.Brokers(q.Seen.UnreadReplicas().Brokers)
 	d.Advice = "copy the partition from " + holders + " first"
 	d.ShortAdvice = "get the records from " + holders + ", which may have them"
 }

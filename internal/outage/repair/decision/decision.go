@@ -253,7 +253,7 @@ type CopyState struct {
 func CopyStates(p *survey.Partition) (states []CopyState) {
 	// A broker's own metadata ends at its shutdown, so its ISR may be stale. It counts as current if the
 	// --leaders file describes the partition, if there are other copies, or if all replicas were seen.
-	current := p.InCurrentLeadersFile || len(p.Replicas) > 1 || p.AllSeen()
+	current := p.InCurrentLeadersFile || len(p.Replicas) > 1 || !p.UnreadReplicas().Any()
 	for _, r := range p.Replicas {
 		state := CopyState{
 			Title: r.Title(), Path: r.Path, Node: r.Node, Intact: len(r.Segments) > 0 && !p.Verdict.Damaged(&r.Copy),

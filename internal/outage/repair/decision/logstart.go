@@ -26,7 +26,7 @@ type SuggestedStart struct {
 func SuggestedStartOf(p *survey.Partition, r *survey.Replica, hiddenBelow int64) SuggestedStart {
 	s := SuggestedStart{
 		Partition: p.Name.String(), Offset: r.LostStart.Offset, Records: UnknownCount, Timestamp: r.LostStart.Timestamp,
-		LacksReplicas: !p.AllSeen(),
+		LacksReplicas: p.UnreadReplicas().Any(),
 	}
 	if !r.LostStart.Remote {
 		s.Records = r.PresentOffsets().Intersect(offsets.Between(hiddenBelow, s.Offset)).Count()

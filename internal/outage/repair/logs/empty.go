@@ -43,7 +43,7 @@ func emptyCopy(p *survey.Partition) *survey.Replica {
 	mayHaveHadRecords := func(r *survey.Replica) bool {
 		return len(r.Segments) == 0 || r.Damaged() || r.PresentOffsets() != nil
 	}
-	if len(backups) < max(1, len(p.Unseen())) || slices.ContainsFunc(backups, mayHaveHadRecords) {
+	if len(backups) < max(1, len(p.UnreadReplicas().Brokers)) || slices.ContainsFunc(backups, mayHaveHadRecords) {
 		return nil
 	}
 	return slices.MaxFunc(backups, func(a, b *survey.Replica) int { return cmp.Compare(activeBase(a), activeBase(b)) })
@@ -61,7 +61,7 @@ func (pl *planner) isOnlyInBackups() bool {
 	}
 	dir := pl.seen.Local()[0].LogDir
 	fillsOnlyBroker := cluster.MayBeOnlyZooKeeperBroker(dir) && cluster.Fills(dir.Path)
-	hasAllReplicas := pl.seen.AllSeen() || fillsOnlyBroker
+	hasAllReplicas := !pl.seen.UnreadReplicas().Any() || fillsOnlyBroker
 	return hasAllReplicas && !slices.ContainsFunc(pl.seen.Replicas, leftTrace)
 }
 

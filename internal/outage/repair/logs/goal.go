@@ -82,7 +82,7 @@ func (g goal) mustCatchUp(r *survey.Replica) bool {
 // replacesLostDirectory reports whether a replica was on a disk that is gone, and all other replicas are there to copy from.
 // It is then filled even if it was out of sync, because nothing would account for it on the new disk afterwards.
 func (g goal) replacesLostDirectory(r *survey.Replica) bool {
-	hasAllCopies := g.seen.AllSeen() && g.seen.RunningLeader < 0
+	hasAllCopies := !g.seen.UnreadReplicas().Any() && g.seen.RunningLeader < 0
 	return hasAllCopies && r.LogDir != nil && r.DirectoryMissing() && r.LogDir.Evidence.HadOnUnseenDisk(g.seen.Name)
 }
 
@@ -123,10 +123,10 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 }
 
 // mayBeginLater reports whether a repaired log may begin after its lost beginning. A tiered log must continue its
-// uploads, and a replica that wasn't given would delete any records that it has before its leader's first offset. A
+// uploads, and a replica that wasn't read would delete any records that it has before its leader's first offset. A
 // list of uploads that began later would look like the work of retention, so no check would name the lost uploads.
 func (g goal) mayBeginLater() bool {
-	return !g.mayBeTiered() && !g.terms.Remote.ListsUploads && len(g.seen.Unseen()) == 0
+	return !g.mayBeTiered() && !g.terms.Remote.ListsUploads && len(g.seen.UnreadReplicas().Brokers) == 0
 }
 
 func (g goal) mayBeTiered() bool { return g.terms.Remote.Tiered() || g.terms.Remote.IfTiered != nil }

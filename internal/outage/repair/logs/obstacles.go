@@ -74,8 +74,8 @@ func (pl *planner) onlyInOtherCompactedParts(ctx context.Context, l *rewrite.Log
 			return d, nil
 		}
 	}
-	// A replica that wasn't given may be complete, which would avoid the mix.
-	if pl.seen.HasUnseenReplica() {
+	// A replica that wasn't read may be complete, which would avoid the mix.
+	if len(pl.seen.UnreadReplicas().Brokers) > 0 {
 		return pl.ask.UnseenReplica(l, l.Target.OnlyInOtherCompactedParts, pl.in.Elections), nil
 	}
 	best, refused, err := firstToPass(ctx, pl.seen, pl.ask.RankedBases(), pl.in)

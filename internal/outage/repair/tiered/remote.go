@@ -100,7 +100,7 @@ func New(p *survey.Partition, catalog remotelog.Catalog) Remote {
 	case inSyncLogsGone(v):
 		afterEnd = afterEnd.Plus(verdict.Onward(v.End).Minus(catalog.Complete))
 	// A broker that was restored from a snapshot has an equally old __remote_log_metadata.
-	case inSyncLogsOutdated(v) && p.RunningLeader < 0 && !p.AllSeen():
+	case inSyncLogsOutdated(v) && p.RunningLeader < 0 && p.UnreadReplicas().Any():
 		afterEnd = verdict.Onward(v.End)
 	}
 	r.Orphans = r.Before(r.Epochs).Plus(afterEnd)
