@@ -223,7 +223,7 @@ func TestAHangingCommitHasAWayOutWithoutOtherBrokers(t *testing.T) {
 		broker := lacksCommit{topic: "pay", batches: []batchtest.Entry{data(0, 1, 1)}, clean: true, omitsPartition: omitsPartition}
 		step := reportOn(t, withZooKeeper(t, broker.write(t))).NextStep(false)
 		alone := step.More[slices.IndexFunc(step.More, func(s advice.Step) bool { return s.IsChoice })]
-		if step.Line() != "" || !strings.HasPrefix(alone.Why+alone.Instruction, "if there are no other brokers") {
+		if step.Line() != "" || !strings.HasPrefix(alone.Why+alone.Instruction, "if there are no other brokers or log dirs") {
 			t.Errorf("a command has no condition: %+v", step)
 		}
 		if !slices.ContainsFunc(step.More, func(s advice.Step) bool { return strings.Contains(s.Line(), want) }) {

@@ -55,7 +55,7 @@ type Transaction struct {
 	mayGetCommit bool
 	// isUnexamined means that its coordinator's log may show the outcome, but that kafsck only got a single log or a copy.
 	isUnexamined bool
-	// unread are the replicas of its coordinator's log that may show an outcome, if none is Decided.
+	// unread are the replicas of its coordinator's log that may show an outcome, if none is Decided. After a commit, it only has UnknownDisks.
 	unread survey.UnreadCopies
 	// nameInRepair is set if kafsck repair writes a marker once --commit or --abort names the transaction.
 	nameInRepair *decision.TransactionID

@@ -199,7 +199,8 @@ type brokerDisk struct {
 	given, registered int
 	// filled means that --fill names it, so it takes the partitions of a disk that has left log.dirs.
 	filled bool
-	// onlyMetadata means that it is a metadata.log.dir, and used that a broker has stored topics in it.
+	// onlyMetadata means that it is a metadata.log.dir, and used that a broker has stored topics in it. A new disk to which a
+	// repair has restored some partitions isn't used yet.
 	onlyMetadata, used bool
 }
 
@@ -227,7 +228,7 @@ func (g *gathering) addAbsent(d *facts.LogDir) {
 		registered:   d.Evidence.DiskCount(),
 		filled:       broker.HasAllDirsFromConfig && g.Fills(d.Path),
 		onlyMetadata: g.IsMetadataLogDir(d.Evidence.Listing),
-		used:         !IsEmpty(d.Evidence.Listing),
+		used:         !IsEmpty(d.Evidence.Listing) && d.Evidence.HasOwnPast(),
 	}
 	if disk.mayBeElsewhere() || d.Excuse == evidence.OnUnseenDisk {
 		return

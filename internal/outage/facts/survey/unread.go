@@ -142,6 +142,11 @@ func mayBeMountPoint(files *evidence.Dir) bool {
 	return files.Broker.Mode == evidence.ZooKeeper && IsEmpty(files.Listing)
 }
 
+// UnknownDisks says whether the broker of a log dir may have disks that no file mentions, for a condition that rules out all other copies.
+func UnknownDisks(files *evidence.Dir) UnreadCopies {
+	return UnreadCopies{UnknownDisks: !hasAllDisks(files)}
+}
+
 // MayBeOnUnknownDisk reports whether a missing directory may have been moved to a disk that no file mentions.
 func (r *Replica) MayBeOnUnknownDisk() bool {
 	return r.DirectoryMissing() && r.LogDir.Evidence.HasHistory() && r.LogDir.Evidence.MayHaveUnknownDisks()

@@ -118,10 +118,10 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		d.ShortAdvice, d.Recommended = "free some space", d.Choices[0]
 	case finding.LogDirMissing:
 		mayBeNewDisk := d.Warning || dir.New
-		if mayBeNewDisk && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
-			a.askNewDisk(d, dir)
-		} else if survey.HasLostOnlyReplicas(dir) {
+		if survey.HasLostOnlyReplicas(dir) { // other brokers know nothing about these partitions, and there may be none to ask
 			a.askAboutRemovedDisk(d, dir)
+		} else if mayBeNewDisk && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
+			a.askNewDisk(d, dir)
 		}
 	case finding.RecordsUncertain:
 		if f.Detail.DirectoryMissing {

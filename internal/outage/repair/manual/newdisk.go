@@ -133,7 +133,7 @@ func (a Adviser) giveUpOldDisk(dir *facts.LogDir) advice.Step {
 	if !a.Cluster.MayBeOnlyZooKeeperBroker(dir) {
 		return advice.Step{}
 	}
-	ifOnlyBroker := suggest.IfOnlyBroker(survey.UnreadCopies{UnknownDisks: dir.Evidence.MayHaveUnknownDisks()})
+	ifOnlyBroker := suggest.IfOnlyBroker(survey.UnknownDisks(dir.Evidence))
 	var create string
 	if _, err := a.Cluster.Store.FS().Stat(dir.Path); errors.Is(err, fs.ErrNotExist) {
 		create = "create " + dir.Path + " for the broker's user, then "
@@ -151,7 +151,8 @@ func (a Adviser) giveUpOldDisk(dir *facts.LogDir) advice.Step {
 
 // askAboutRemovedDisk gives the choices for a disk that has left log.dirs, and whose partitions no other broker has.
 func (a Adviser) askAboutRemovedDisk(d *decision.Decision, dir *facts.LogDir) {
-	disks := dir.Evidence.Broker.Dirs
+	// The log dir of the finding comes first, because it may be the new disk.
+	disks := slices.Concat([]*logdir.Dir{dir.Evidence.Listing}, dir.Evidence.Broker.Dirs)
 	i := slices.IndexFunc(disks, func(disk *logdir.Dir) bool { return !a.Cluster.IsMetadataLogDir(disk) })
 	if i < 0 {
 		return
