@@ -100,6 +100,49 @@ func TestOnlyKRaftNodeWithAReplacedDisk(t *testing.T) {
 	}
 }
 
+func TestOnlyKRaftNodeWithAnIncompleteCompressedBackup(t *testing.T) {
+	b := newTwoDisks(t, func(logDirs string) *oracle.Cluster {
+		return oracle.Open(t).ClusterUp(oracle.BrokerOpts{Format: true}, logDirs)
+	})
+	// Each batch fills a segment.
+	saved := oracle.Topic{Name: "saved", Partitions: 1, Config: map[string]string{"internal.segment.bytes": "1500", "retention.ms": "-1"}}
+	b.Create([]oracle.Topic{saved})
+	b.MoveToDisk("saved", b.second)
+	oracle.Wait(t, "saved has moved", func() bool {
+		_, err := os.Stat(filepath.Join(b.second, "saved-0"))
+		return err == nil
+	})
+	b.Produce(records("saved", 4)...)
+	want := b.Read("kept", "saved")
+	b.StopNode(0)
+
+	b.shell(`rm -rf d?/*-delete d2/lost-0 && mv d2 backup && mkdir d2 && ls backup/saved-0/*.log | sed '$d' | xargs gzip`)
+	meta := read(t, filepath.Join(b.first, "meta.properties"))
+	write(t, filepath.Join(b.second, "meta.properties"), regexp.MustCompile(`directory.id=.*`).ReplaceAll(meta, []byte("directory.id=c2Vjb25kLWRpc2stMDAwMQ")))
+
+	screen := b.shell("kafsck status --config " + b.Config(0))
+	screen = b.take(strings.ReplaceAll(screen, "--from BACKUP", "--from backup"), "kafsck repair --apply .*--from backup")
+	b.shell("gunzip -r " + b.find(screen, `next: decompress all \.gz files in (\S+),`))
+	_, afterwards, _ := strings.Cut(screen, "next: decompress")
+	screen = b.take(afterwards, "kafsck repair --apply")
+	screen = b.take(screen, "kafsck status")
+	screen = b.take(screen, "kafsck repair --apply .*--accept-loss lost-0")
+	b.find(b.take(screen, "kafsck status"), `start\? (yes)`)
+
+	b.LaunchNode(0)
+	b.AwaitLeadersOnNewDisk(1)
+	b.Produce(records("lost", 1)...)
+	got := b.Read("kept", "saved", "lost")
+	for _, name := range []string{"kept-0", "saved-0"} {
+		if got[name].Digest != want[name].Digest {
+			t.Errorf("%s: %+v, before %+v", name, got[name], want[name])
+		}
+	}
+	if got["saved-0"].Records != 200 || got["lost-0"].Records != 50 {
+		t.Errorf("%+v", got)
+	}
+}
+
 func TestOnlyZooKeeperBrokerWithAReplacedDisk(t *testing.T) {
 	b := newTwoDisks(t, func(logDirs string) *oracle.Cluster {
 		return oracle.Open(t).ZooKeeperUp(oracle.BrokerOpts{}, nil, logDirs)

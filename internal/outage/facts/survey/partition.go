@@ -44,7 +44,7 @@ type Partition struct {
 	NotCompared *Replica
 	// MayLoseMarkers means that some of the offsets which a replica lacks, or loses at startup, may be transaction markers.
 	MayLoseMarkers bool
-	// PossibleCopies may have records that are lost even with the spares.
+	// PossibleCopies may have records that are lost even with the spares. Those in backups come first.
 	PossibleCopies []PossibleCopy
 	// HasFolder means that a directory with another name has logs of the partition.
 	HasFolder bool
@@ -53,6 +53,7 @@ type Partition struct {
 
 	cluster     *Cluster
 	soleFolders []SoleFolder
+	backupDirs  []backupDir
 	// withDeletedTopic are the brokers whose directory of this name belongs to an earlier topic.
 	withDeletedTopic []int32
 	// cleanedPastCheckpoints means that the log may be compacted beyond every cleaner-offset-checkpoint, as the
@@ -171,7 +172,10 @@ func (p *Partition) examine(ctx context.Context) error {
 	if err := p.searchLogDirs(ctx); err != nil {
 		return err
 	}
-	if err := p.findSoleCopies(ctx); err != nil || p.Name.IsMetadata() {
+	if err := p.findSoleCopies(ctx); err != nil {
+		return err
+	}
+	if err := p.searchBackups(ctx); err != nil || p.Name.IsMetadata() {
 		return err
 	}
 	return p.compareContents(ctx)

@@ -53,6 +53,8 @@ func (p *Partition) problemOf(r *Replica) *facts.Problem {
 		return r.newProblem(finding.ReplicaDiverged, noOffsets, p.Conflict.Reason)
 	case hasHarmfulLogDamage(own):
 		return nil // the check of its own files has already reported the damage
+	case r.DirectoryMissing() && p.UnreadInBackups() != nil:
+		return r.newProblem(finding.RecordsMissing, noOffsets, "its directory is missing, and its backup has compressed or renamed logs")
 	case r.overflowsByAFlip():
 		return r.newProblem(finding.OffsetOverflow, r.Healed(), "a flipped bit has changed the base offset of the batch with "+r.Healed().String())
 	case r.correctableEnd() != nil:

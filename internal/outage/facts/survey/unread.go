@@ -36,10 +36,12 @@ type UnreadCopies struct {
 	// AreCopied means that the operator has given a copy for each of those brokers, as asked. Only the operator knows whether
 	// these are current, so they stay unread, but asking for them again would lead in a circle.
 	AreCopied bool
+	// InBackup means that a backup has a log that a repair can't read as it is, for example because it is compressed.
+	InBackup bool
 }
 
 // Any reports whether there is such a copy.
-func (u UnreadCopies) Any() bool { return u.OnOtherBrokers() || u.LogDirs }
+func (u UnreadCopies) Any() bool { return u.OnOtherBrokers() || u.LogDirs || u.InBackup }
 
 // OnOtherBrokers reports whether a replica wasn't read.
 func (u UnreadCopies) OnOtherBrokers() bool { return u.UnknownBrokers || len(u.Brokers) > 0 }
@@ -79,6 +81,7 @@ func (p *Partition) UnreadCopies() UnreadCopies {
 	}
 	// A partition that has left no trace looks the same whether its disk was replaced, or just isn't mounted.
 	unread.LogDirs = slices.ContainsFunc(p.Local(), mayBeOnOtherDisk) || unread.EmptyDir != "" || p.Vanished()
+	unread.InBackup = p.UnreadInBackups() != nil
 	return unread
 }
 
@@ -358,6 +361,7 @@ func (u UnreadCopies) With(other UnreadCopies) UnreadCopies {
 	}
 	u.AreCopied = !u.NeedsCopying() && !other.NeedsCopying()
 	u.LogDirs = u.LogDirs || other.LogDirs
+	u.InBackup = u.InBackup || other.InBackup
 	u.UnknownDisks = u.UnknownDisks || other.UnknownDisks
 	u.Brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(u.Brokers, other.Brokers))))
 	u.UnknownBrokers = u.UnknownBrokers || other.UnknownBrokers

@@ -83,6 +83,7 @@ func TestJoiningUnreadCopies(t *testing.T) {
 			copiedFromTwo, UnreadCopies{Log: "a", LogDirs: true},
 			UnreadCopies{Log: "a", Brokers: nodes(2), LogDirs: true, AreCopied: true},
 		},
+		"a backup": {onOne, UnreadCopies{Log: "a", InBackup: true}, UnreadCopies{Log: "a", Brokers: nodes(1), InBackup: true}},
 		"two logs": {
 			onOne, UnreadCopies{Log: "b", UnknownBrokers: true},
 			UnreadCopies{Log: anyCoordinatorLog, Brokers: nodes(1), UnknownBrokers: true},

@@ -83,13 +83,15 @@ func (q Partition) RecommendPossibleCopy(d *decision.Decision) {
 // remedyForFirst says what to do with the first of the files, in a few words and as a step.
 func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice.Step) {
 	first := logs[0]
+	if first.Backup != "" {
+		return q.remedyInBackup(first, logs[1:])
+	}
 	replica := q.Seen.Local()[0]
 	mayBeUnrelated := first.Kind == survey.UnidentifiedLog || first.Kind == survey.Archive
 	needsBackup := first.Kind == survey.Archive || mayBeUnrelated && replica.DirectoryMissing()
 	brief, instruction := first.remedy(replica.Path)
 	if needsBackup {
-		instruction = fmt.Sprintf("only if %s has records of %s, put its logs into BACKUP/%[2]s, uncompressed and under their original names, and restore them",
-			first.Path, q.Seen.Name)
+		instruction = q.useAsBackup(first)
 	}
 	instruction += aboutOthers(first, logs[1:])
 	step = advice.Change(instruction)
@@ -100,6 +102,12 @@ func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice
 		step.More = append(step.More, advice.Do("if the file doesn't have the missing records, move it out of the log dir"))
 	}
 	return brief, step.WithRecheck()
+}
+
+// useAsBackup returns the instruction for a file that can't become a segment where it is.
+func (q Partition) useAsBackup(file misnamedLog) string {
+	return fmt.Sprintf("only if %s has records of %s, put its logs into BACKUP/%[2]s, uncompressed and under their original names, and restore them",
+		file.Path, q.Seen.Name)
 }
 
 // aboutOthers returns the sentence about all files but the first, or "". It only saves some rounds, because the next check

@@ -128,7 +128,7 @@ func BackupPaths(p *survey.Partition) (paths []string) {
 	return paths
 }
 
-// HasBackup reports whether --from has a copy of the partition.
+// HasBackup reports whether --from has a copy of the partition, even if it can't be read yet.
 func HasBackup(p *survey.Partition) bool {
-	return slices.ContainsFunc(p.Replicas, func(r *survey.Replica) bool { return r.Backup })
+	return slices.ContainsFunc(p.Replicas, func(r *survey.Replica) bool { return r.Backup }) || p.UnreadInBackups() != nil
 }

@@ -80,6 +80,11 @@ func (pl *planner) plan(ctx context.Context) (isrMayChange bool, err error) {
 		if !r.Seen.HasNoMetadata() && !r.LogMustChange() && !r.Seen.Found(survey.DamagesMetadata) {
 			continue
 		}
+		if r.Seen.MayVote() && pl.seen.UnreadInBackups() != nil {
+			r.Handle(survey.DamagesMetadata)
+			pl.work.Await(pl.partition, metadataDecision(r.Seen, "the metadata log is "+damagedOrMissing(r.Seen)+", and its backup has logs that are compressed or renamed"))
+			return true, nil
+		}
 		damaged, err := pl.assess(ctx, r)
 		if err != nil {
 			return isrMayChange, err
