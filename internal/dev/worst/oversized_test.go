@@ -67,7 +67,7 @@ func TestOversizedFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.write(t, c.file)
-			code, said := run(t, c.command, strings.Fields(c.command))
+			code, said, _ := run(t, c.command, strings.Fields(c.command))
 			if code != 1 || !strings.Contains(said, filepath.Base(c.file)) || !strings.Contains(said, "exceeds kafsck's limit") {
 				t.Errorf("exit %d\n%.2000s", code, said)
 			}

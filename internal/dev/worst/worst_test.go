@@ -40,8 +40,8 @@ func put(t *testing.T, name string, data []byte) {
 	}
 }
 
-// run checks that a command stays within its limits, and returns its exit code and stderr.
-func run(t *testing.T, command string, args []string) (code int, said string) {
+// run checks that a command stays within its limits, and returns its exit code, its stderr and its peak memory in bytes.
+func run(t *testing.T, command string, args []string) (code int, said string, memory int64) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	program, _ := os.Executable()
@@ -51,7 +51,7 @@ func run(t *testing.T, command string, args []string) (code int, said string) {
 	c.Stderr = &stderr
 	_ = c.Run() // the exit status is checked below
 	used := c.ProcessState.SysUsage().(*syscall.Rusage)
-	memory := used.Maxrss
+	memory = used.Maxrss
 	if runtime.GOOS == "linux" {
 		memory <<= 10
 	}
@@ -63,5 +63,5 @@ func run(t *testing.T, command string, args []string) (code int, said string) {
 	if memory > maxMemory || cpu > maxCPU {
 		t.Errorf("%s: %d MiB, %.1f s", command, memory>>20, cpu.Seconds())
 	}
-	return c.ProcessState.ExitCode(), stderr.String()
+	return c.ProcessState.ExitCode(), stderr.String(), memory
 }

@@ -73,8 +73,9 @@ func undoConversion(r io.ReaderAt, size int64, damage []*finding.Finding) *Conve
 		// Restore consecutive batches.
 		next := d.Position
 		explained := 0 // the batches at this place that a conversion explains
-		for {
-			batch, end, change, err := lineends.Undo(r, size, next)
+		reach := min(size, reachOf(d))
+		for limit := reach; ; limit = size { // only the first header may be garbage
+			batch, end, change, err := lineends.Undo(r, limit, next)
 			if err != nil || batch == nil {
 				break
 			}
@@ -89,7 +90,7 @@ func undoConversion(r io.ReaderAt, size int64, damage []*finding.Finding) *Conve
 			explained++
 		}
 		// Undo can put back at most two lost CRs in a batch. If more are gone, only indirect signs are left.
-		if explained == 0 && lostCarriageReturns(r, size, d) {
+		if explained == 0 && lostCarriageReturns(r, reach, d) {
 			next = d.EndPosition
 			explained = 1
 			how = lineends.Removed
@@ -114,6 +115,14 @@ func undoConversion(r io.ReaderAt, size int64, damage []*finding.Finding) *Conve
 	f.Detail.Count = int64(batches)
 	f.Message = fmt.Sprintf("line endings were converted from %s", how)
 	return &Conversion{f, places}
+}
+
+// reachOf returns the position up to which a converted batch at some damage can extend. The declared length is no such limit, because
+// garbage may declare any. A conversion at most doubles a batch. But if it has only added a CR to the base offset, the damage is that one
+// byte, and the rest passes for an intact batch. So there is always room for a batch of a usual size.
+func reachOf(d *finding.Finding) int64 {
+	const usualBatch = 1 << 20
+	return d.Position + max(usualBatch, 2*(d.EndPosition-d.Position))
 }
 
 // lostCarriageReturns reports whether damage looks like a conversion from CR LF to LF. Either of two signs is

@@ -2,6 +2,7 @@ package evidence_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"strings"
 	"testing"
@@ -23,22 +24,29 @@ func TestConvertedLineEndings(t *testing.T) {
 		}
 		return With{Write("0.log", bytes.ReplaceAll(segment.Data, []byte(from), []byte(to))), noIndexes}
 	}
-	// binary has so many CRs and LFs that some pairs would occur by chance.
-	binary := strings.Repeat("a\rb\nc\r\n", 100)
+	// binaryData has so many CRs and LFs that some pairs would occur by chance.
+	binaryData := strings.Repeat("a\rb\nc\r\n", 100)
 	oneBatch := func(value, from, to string) With {
 		batch := batchtest.NewBatch(0, 1000, batchtest.KV("k", value)).Encode()
 		return With{Write("0.log", bytes.ReplaceAll(batch, []byte(from), []byte(to))), noIndexes}
 	}
+	eleven := batchtest.NewSegment(0)
+	for offset := range int64(11) {
+		eleven.Add(batchtest.NewBatch(offset, 1000, batchtest.KV("k", "v")))
+	}
+	ten, convertedTen := []byte("\x00\x00\x00\x00\x00\x00\x00\n"), []byte("\x00\x00\x00\x00\x00\x00\x00\r\n")
 	rows{
 		{"nothing was converted", "abc", copied("x\ny", "", ""), ""},
 		{"other bytes were replaced", "abc", copied("x\ny", "x", "z"), ""},
 		{"carriage returns were added", "abc", copied("x\ny", "\n", "\r\n"), "0-2"},
+		{"a CR was only added to the base offset 10", "abc", With{Write("0.log", bytes.Replace(eleven.Data, ten, convertedTen, 1)), noIndexes}, "10-10"},
+		{"large batches have grown", "abc", copied(strings.Repeat("x", 5<<20)+"\n", "\n", "\r\n"), "0-2"},
 		{"one CR was removed from each batch", "abc", copied("x\r\ny", "\r\n", "\n"), "0-2"},
 		{"too many CRs were removed to put them back, but the next batch begins early", "abc", copied(strings.Repeat("line\r\n", 50), "\r\n", "\n"), "0-2"},
 		{"only a header is left", "abc", With{Write("0.log", batchtest.OneRecord(0)[:61]), noIndexes}, ""},
-		{"the last batch is too short, and its binary data has no CR LF left", "a", With{oneBatch(binary, "\r\n", "\n")}, "0-0"},
-		{"the batch lacks more bytes than it has line feeds", "a", With{oneBatch(binary, "c\r\n", "")}, ""},
-		{"the batch has no CR LF left, but lacks no byte", "a", With{oneBatch(binary, "c\r\n", "cc\n")}, ""},
+		{"the last batch is too short, and its binary data has no CR LF left", "a", With{oneBatch(binaryData, "\r\n", "\n")}, "0-0"},
+		{"the batch lacks more bytes than it has line feeds", "a", With{oneBatch(binaryData, "c\r\n", "")}, ""},
+		{"the batch has no CR LF left, but lacks no byte", "a", With{oneBatch(binaryData, "c\r\n", "cc\n")}, ""},
 		{"a text without CRs lacks a few bytes", "a", With{oneBatch(strings.Repeat("line\n", 50)+"the end", "the end", "")}, ""},
 		{"the log has garbage", "abc", With{Write("0.log", batchtest.Noise(1, 500)), noIndexes}, ""},
 		{"the log was only truncated", "abc", With{Tear(2)}, ""},
@@ -111,6 +119,21 @@ func TestAConversionBesideOtherDamage(t *testing.T) {
 		{"the converted batch is the fourth damaged place", "", places(damaged, damaged, damaged, converted), ""},
 		{"the converted batch is the first damaged place", "", places(converted, damaged, damaged, damaged), "0-0"},
 	}.check(t, convertedOffsets)
+}
+
+// Garbage may declare any length. Here it declares 12 MiB, which the file has, but only 100 bytes are damaged.
+func TestTheSearchForAConversionOnlyReadsNearTheDamage(t *testing.T) {
+	const declared, damaged = 12 << 20, 100
+	log := make([]byte, declared+damaged)
+	copy(log, batchtest.OneRecord(0))
+	binary.BigEndian.PutUint32(log[8:], declared)
+	c := Changed(t, "a", Write("0.log", log), noIndexes)
+	entry := firstPartition(c, firstDir(c)).Segments[0].Log
+	before := entry.FS().Counts().Bytes
+	conversion := evidence.Converted(entry, []*finding.Finding{{File: entry.Path, EndPosition: damaged}})
+	if read := entry.FS().Counts().Bytes - before; conversion != nil || read == 0 || read >= declared {
+		t.Errorf("it has read %d bytes, and found %v", read, conversion)
+	}
 }
 
 // convertedOffsets returns the offsets of the batches that a conversion has damaged in the first log.
