@@ -31,7 +31,7 @@
 //     be out of order.
 //
 // With intact indexes, only these are read: pages of the indexes, headers of the scanned batches, and the batch with
-// the record.
+// the record. For a record of a transaction, transaction.go also reads on to its marker.
 //
 // # Terms
 //

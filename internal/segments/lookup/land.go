@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/disk/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -101,6 +102,9 @@ func (l *lookup) findRecord(step *logcheck.Step, match func(r *recordbatch.Recor
 			result.Timestamp = r.Timestamp
 			result.Control = b.IsControl()
 			result.Transactional = b.IsTransactional() && !b.IsControl()
+			if result.Transactional {
+				result.Status = isolation.StatusUnknown // until the marker has been read
+			}
 			readable = true
 			return
 		}

@@ -117,7 +117,7 @@ func shortRecord(in *lookup.Partition, f *lookup.Found) string {
 	case f.Control:
 		record = "a control record"
 	case f.Transactional:
-		record = "a transactional record"
+		record = statusTexts[f.Status].record
 	}
 	if f.Timestamp == -1 {
 		return record + " without a timestamp"

@@ -2,6 +2,7 @@ package lookupview
 
 import (
 	"github.com/kafsck/kafsck/internal/base/text"
+	"github.com/kafsck/kafsck/internal/kafka/broker/isolation"
 	"github.com/kafsck/kafsck/internal/segments/lookup"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/page"
@@ -59,6 +60,12 @@ func (t *costTable) show(p *ui.Printer, sentences []string) {
 func missingFromTable(in *lookup.Partition, r *lookup.Result) (notes []string) {
 	if in.FindsDeleted(r) {
 		notes = append(notes, "note: this record is deleted: the log starts at offset "+text.Int(in.LogStart))
+	}
+	if f := r.Found; f != nil && f.Status != isolation.StatusCommitted {
+		notes = append(notes, "note: this is "+statusTexts[f.Status].record)
+	}
+	if r.Next != nil {
+		notes = append(notes, "note: consumers skip this control record; "+nextRecord(in, r))
 	}
 	if m := r.Missed; m != nil {
 		notes = append(notes, "note: a broker finds nothing, but a later segment has a record at or after this time: "+missedRecord(&m.Found))
