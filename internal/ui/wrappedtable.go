@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -50,9 +49,9 @@ func wrappedRows(header []string, rows [][]string, widths []int, width int, plac
 	}
 	names = text.ShortenAll(names, widths[0])
 	for i, row := range append([][]string{header}, rows...) {
-		firstColumns := fmt.Sprintf("  %-*s  ", widths[0], names[i])
+		firstColumns := "  " + text.Pad(names[i], widths[0]) + "  "
 		for column := 1; column < last; column++ {
-			firstColumns += fmt.Sprintf("%-*s  ", widths[column], row[column])
+			firstColumns += text.Pad(row[column], widths[column]) + "  "
 		}
 		layOut := func(sentence string) []string {
 			return text.Wrap(firstColumns, strings.Repeat(" ", text.Width(firstColumns)), sentence, width)

@@ -70,7 +70,7 @@ func (l Layout) Pictures(partitions []Partition) (lines []string) {
 	for i, p := range drawn {
 		cells := draw(p.segments(), l.PictureWidth-labelWidth-len(pictureGap)-1)
 		used = append(used, cells...)
-		lines = append(lines, fmt.Sprintf("%-*s", labelWidth, labels[i])+pictureGap+l.painted(cells))
+		lines = append(lines, text.Pad(labels[i], labelWidth)+pictureGap+l.painted(cells))
 	}
 	return append(lines, l.legend(used)...)
 }
