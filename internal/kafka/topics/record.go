@@ -47,7 +47,7 @@ func (d *Decoded) Damaged() bool {
 // hasInvalidState reports whether a transaction is in a state that doesn't exist (TransactionState.fromId). That is no Err,
 // because Kafka's dump tool prints the record.
 func (d *Decoded) hasInvalidState() bool {
-	return d.Topic == TransactionState && d.Value != nil && !isTransactionState(d.Value.Get("transactionStatus").Int)
+	return d.Topic == TransactionState && d.Value != nil && !isTransactionState(d.Value.Get(stateField).Int)
 }
 
 // FailsAsUnknown reports whether a coordinator of the releases that kafsck knows can't load the partition, although
@@ -67,7 +67,7 @@ func (d *Decoded) Finding(file finding.Subject, b *recordbatch.Batch) finding.Fi
 	f.Broker = d.Topic.EffectOfDamage()
 	switch {
 	case d.hasInvalidState():
-		f.Message = fmt.Sprintf("not a record of %v: a transaction has no state %d", d.Topic, d.Value.Get("transactionStatus").Int)
+		f.Message = fmt.Sprintf("not a record of %v: a transaction has no state %d", d.Topic, d.Value.Get(stateField).Int)
 	case d.FailsAsUnknown():
 		f.Recode(finding.RecordUndecodable)
 		f.Severity = finding.Warning
