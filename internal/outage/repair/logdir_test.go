@@ -1,11 +1,13 @@
 package repair
 
 import (
+	"fmt"
 	"os"
 	"runtime"
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/diagnosis/store/storetest"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -155,6 +157,20 @@ func TestFillOnlyAnswersTheQuestionAboutItsOwnDisk(t *testing.T) {
 	s.write("1/meta.properties", s.content("0/meta.properties"))
 	s.fill(1).plans(unknownDisk)
 	s.only("1").free(0).plans("disk-full? 1")
+}
+
+// Both log dirs of a ZooKeeper broker are empty, but the one that --fill doesn't name may only be unmounted.
+func TestFillOnlyMarksTheLogDirThatItNames(t *testing.T) {
+	for named, other := range []int{1, 0} {
+		s := zooKeeper(t, "a", "a").remove("0/*", "1/*").only().fill(named)
+		s.Apply(drawn.Config("broker.id=0 zookeeper.connect=a:1", "0", "1"))
+		s.opening.Config = s.Options.Config
+		s.options.AcceptLoss = []string{"*"}
+		question := fmt.Sprint("log-dir-missing? ", other)
+		s.repair().is(fmt.Sprint("write-checkpoint ", named, recoveryPoints), question)
+		s.options = Options{}
+		s.plans(question)
+	}
 }
 
 func TestOwnersOnlyChangeIfTheMismatchIsCertain(t *testing.T) {

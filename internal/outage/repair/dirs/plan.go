@@ -111,11 +111,12 @@ func Subject(d *facts.LogDir, f *finding.Finding) string {
 // fillsFor reports whether the operator has declared a new disk (--fill) that takes over the partitions which are
 // missing from d. Normally only d itself can do that. But the partitions of a disk that has left log.dirs are
 // reported as missing from one of the broker's present log dirs, so in that case any of those can take them.
-// The exception is a separate metadata.log.dir, because the broker ignores partitions there.
+// The exception is a separate metadata.log.dir, because the broker ignores partitions there. Only KRaft's metadata
+// shows such a disk, so with ZooKeeper, --fill never answers for another log dir, which may just be unmounted.
 func fillsFor(cluster *survey.Cluster, d *facts.LogDir) bool {
-	answersForMissingDisks := d.Evidence.AnswersForMissingDisks()
+	reportsRemovedDisk := d.Evidence.AnswersForMissingDisks() && d.Evidence.OnUnseenDisks != nil
 	return slices.ContainsFunc(d.Evidence.Broker.Dirs, func(o *logdir.Dir) bool {
-		mayTakeOver := answersForMissingDisks || o == d.Evidence.Listing
+		mayTakeOver := reportsRemovedDisk || o == d.Evidence.Listing
 		return cluster.Fills(o.Path) && !cluster.IsMetadataLogDir(o) && mayTakeOver
 	})
 }
