@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/base/order"
 	"github.com/kafsck/kafsck/internal/base/text"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
@@ -70,12 +71,17 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	for _, o := range ofPlan {
 		all = append(all, &objection{Objection: o.Objection, next: o.Next, needsAction: o.NeedsAction, unloadable: o.Unloadable})
 	}
+	firstUnverified := len(all)
 	for i := range s.Unverified { // faults that the given files can neither confirm nor rule out
 		f := &s.Unverified[i]
 		o := leavesOpen(facts.PreconditionOf(f), f.Message)
 		o.unverified = f
 		all = append(all, o)
 	}
+	// Doubts about owners come last. For example, an empty directory of root may only need its disk mounted.
+	slices.SortStableFunc(all[firstUnverified:], func(a, b *objection) int {
+		return order.TrueFirst(!deniesAccess(*a.unverified), !deniesAccess(*b.unverified))
+	})
 	if s.packedWhileRunning() {
 		all = append(all, leavesOpen(finding.NeedsCompleteLogs, "this copy lacks the newest records; to start from it, unpack it and check it again"))
 	}

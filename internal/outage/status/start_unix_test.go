@@ -7,9 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/base/kafkaversion"
+	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir/brokerlock/locktest"
@@ -140,4 +142,28 @@ func TestInferredUser(t *testing.T) {
 			t.Errorf("%s: %s (%s), owner %+v", name, r.Start, r.Reason, r.Dirs[0].Evidence.Owner())
 		}
 	}
+}
+
+// The second log dir of a ZooKeeper broker belongs to root. While it is empty, its disk may only be unmounted, so that question
+// comes before chown. Once a repair has marked it as used, the owner still stands in the way of startup.
+func TestAccessToANewDiskIsCheckedAfterItsMount(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("only root can give files away")
+	}
+	c := drawn.Changed(t, "a", drawn.Stopped, drawn.Disk("new"), drawn.Config("broker.id=0 zookeeper.connect=a:1", "0", "new"))
+	c.Options.ConfigDirs = true
+	c.Must(filepath.WalkDir(c.Dirs[0], func(path string, _ fs.DirEntry, err error) error {
+		return errors.Join(err, os.Chown(path, 1000, 1000))
+	}))
+	waitsBecause := func(reason string) {
+		t.Helper()
+		r, err := status.Read(t.Context(), c.Open(), unasked, facts.Options{})
+		c.Must(err)
+		if r.Start == facts.Yes || !strings.Contains(r.Reason, reason) {
+			t.Errorf("got %s (%s), want the reason %q", r.Start, r.Reason, reason)
+		}
+	}
+	waitsBecause("isn't mounted")
+	c.Apply(drawn.On("new", drawn.Write(drawn.RecoveryPoints, "0\n0\n")))
+	waitsBecause("user 1000 can't write")
 }

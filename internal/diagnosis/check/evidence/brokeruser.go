@@ -90,10 +90,32 @@ func ownerOf(file logdir.Access, dir object) brokerUser {
 	return r
 }
 
-// brokerUserOf returns the user from --user, or infers one. A broker replaces its checkpoints every few
+// brokerUserOf returns the user that must be able to use a log dir. A broker is one process, so if a log dir doesn't
+// show that user, another one of the same broker may. For example, root still owns a new disk, and everything that root
+// has restored to it, while the checkpoints of the other disk belong to the user kafka.
+func brokerUserOf(d *logdir.Dir, broker *Broker, named *User) brokerUser {
+	own := userOfLogDir(d, named)
+	mayBeCopy := wasUsedByBroker(d) && !broker.HasAllDirsFromConfig
+	if own.isEvident() || own.readOnly || mayBeCopy {
+		return own
+	}
+	for _, other := range broker.Dirs {
+		if user := userOfLogDir(other, named); user.isEvident() {
+			mayBeMountPoint := d.Meta().Absent() && len(d.Partitions) == 0 // which no repair may give to that user unasked
+			user.certain = !mayBeMountPoint
+			return user
+		}
+	}
+	return own
+}
+
+// isEvident reports whether the user is certain, and isn't root, who may only have restored the checkpoints.
+func (r *brokerUser) isEvident() bool { return r.certain && r.UID != 0 }
+
+// userOfLogDir returns the user from --user, or infers one. A broker replaces its checkpoints every few
 // seconds, so their owner is the user who last ran it, unless the log dir has changed owners since. Root
 // is the last choice, because people restore files and start brokers as root by mistake.
-func brokerUserOf(d *logdir.Dir, named *User) brokerUser {
+func userOfLogDir(d *logdir.Dir, named *User) brokerUser {
 	dir := objectAt(d.FS(), d.Path)
 	// writers has the owners of the checkpoints.
 	var writers []logdir.Access

@@ -56,8 +56,8 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 		BrokerRunning: place.Live(),
 		Broker:        s.brokerOf(listing),
 		setup:         s,
-		brokerUser:    brokerUserOf(listing, s.User),
 	}
+	d.brokerUser = brokerUserOf(listing, &d.Broker, s.User)
 	if m := listing.Meta(); m.OK() {
 		d.MetaProperties = &m.Value
 	}

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"testing"
 
 	. "github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/diagnosis/check/evidence"
 	"github.com/kafsck/kafsck/internal/disk/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 // kafka is a user and a group that owns no real file of the test.
@@ -182,6 +184,41 @@ func TestAccessOfAnInferredUser(t *testing.T) {
 		// --user overrides the guess.
 		{"the operator says that the broker runs as root", "a", With{ofKafka, runsAs(root, root)}, ""},
 	}.check(t, findings)
+}
+
+// The user kafka has run the broker on its first disk. The result is what is wrong with the owners of the second one.
+func TestAccessToTheOtherDisksOfABroker(t *testing.T) {
+	const denied, mayBeDenied = "error owner-mismatch", "warning owner-mismatch"
+	ofKafka, ofRoot, ofOther := ownedBy(kafka, kafka), ownedBy(root, root), ownedBy(other, other)
+	formatted, used := Write("meta.properties", "version=0\nbroker.id=0\n"), Write(RecoveryPoints, "0\n0\n")
+	second := func(changes ...Change) Change {
+		return With{Disk("second", changes...), Config("broker.id=0 zookeeper.connect=a:1", "0", "second")}
+	}
+	Rows{
+		{"a new disk of root", "a", With{ofKafka, second(formatted, ofRoot)}, denied},
+		{"a new disk of another user", "a", With{ofKafka, second(formatted, ofOther)}, denied},
+		{"root has restored a partition to it", "a", With{ofKafka, second(Mkdir("u-0"), ofRoot)}, denied},
+		{"root has restored a checkpoint to it", "a", With{ofKafka, second(formatted, used, ofRoot)}, denied},
+		{"an empty directory may be a mount point", "a", With{ofKafka, second(ofRoot)}, mayBeDenied},
+		{"a new disk of that user", "a", With{ofKafka, second(formatted, ofKafka)}, ""},
+		{"a new disk of that user's group", "a", With{ofKafka, second(formatted, chown(".", root, kafka, 0o775))}, ""},
+		{"a protected copy", "a", With{ofKafka, second(formatted, chown(".", root, root, 0o555))}, ""},
+
+		// The first disk must prove a user, and the second one must not.
+		{"another user has written the checkpoint of the second disk", "a", With{ofKafka, second(formatted, used, ofOther)}, ""},
+		{"root has run the broker last", "a", With{ofKafka, checkpointsOfRoot, second(formatted, ofRoot)}, ""},
+		{"the operator names root", "a", With{ofKafka, second(formatted, ofRoot), runsAs(root, root)}, ""},
+
+		// No configuration says that the broker uses the second log dir.
+		{"it is new", "a", With{formatted, ofKafka, Disk("second", formatted, ofRoot)}, denied},
+		{"it may be root's copy of a disk", "a", With{formatted, ofKafka, Disk("second", formatted, used, ofRoot)}, ""},
+	}.Check(t, func(c *Cluster) string {
+		c.Options.ConfigDirs = true
+		s := c.Open()
+		fit := s.DirEvidence(s.Dirs()[1]).Fit()
+		isOtherFault := func(f finding.Finding) bool { return f.Code != finding.OwnerMismatch }
+		return describe(slices.DeleteFunc(slices.Concat(fit.Faults, fit.Unverified), isOtherFault))
+	})
 }
 
 func restoredByRoot(name string) Change { return chown(name, root, root, 0o755) }
