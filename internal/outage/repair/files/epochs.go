@@ -60,6 +60,9 @@ func (pl *planner) planEpochs() {
 		default:
 			return // the operator must supply the epochs of the remote segments
 		}
+	} else if r.LostStart != nil {
+		// Only the start of the first epoch still shows the deletion, so the epochs of the deleted batches stay out.
+		start = max(start, r.LostStart.Offset)
 	}
 	pl.out.Handled.Mark(r, blamesFile)
 	name := logdir.KindLeaderEpochCheckpoint.String()

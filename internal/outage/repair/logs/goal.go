@@ -156,7 +156,7 @@ func (g goal) holesOfLeaders() (empty offsets.Spans) {
 }
 
 // epochsToWrite returns the leader epochs for the repaired logs. The placeholder of each lost range needs an
-// epoch, so the first epoch is extended back to the first lost offset, unless a copy has batches before that epoch.
+// epoch; see coveringLoss.
 func epochsToWrite(p *survey.Partition, terms *rewrite.Terms) leaderepoch.History {
 	v := p.Verdict
 	history := v.Epochs
@@ -183,19 +183,32 @@ func readsPlaceholders(p *survey.Partition) bool {
 	})
 }
 
-// coveringLoss moves the start of the first epoch back to the first lost offset, if that is lower, because the
-// empty batch that a repair writes in place of the lost records needs an epoch.
+// coveringLoss extends the history back to the first lost offset, because the empty batch that a repair writes in place
+// of the lost records needs an epoch. DeleteRecords removes epochs, but leaves their batches in the log. So if a purge has
+// left only epoch 1 from offset 60, and the offsets 55-59 are lost, the batches before them supply the epoch 0.
 func coveringLoss(history leaderepoch.History, lost offsets.Spans, copies []*verdict.Copy) leaderepoch.History {
-	if len(history) == 0 || lost == nil {
+	if len(history) == 0 || lost.Intersect(offsets.Between(0, history[0].StartOffset)) == nil {
 		return history
 	}
 	for _, c := range copies {
-		hasBatchBeforeFirstEpoch := c.PresentOffsets().Intersect(offsets.Between(0, history[0].StartOffset)) != nil
-		if hasBatchBeforeFirstEpoch {
-			return history // the log began in a format without epochs
+		history = history.After(epochsOfBatches(c))
+	}
+	for _, c := range copies {
+		batchWouldGetEpoch := c.PresentOffsets().Intersect(offsets.Between(lost[0].First, history[0].StartOffset)) != nil
+		if batchWouldGetEpoch {
+			return history // the log continues in a format without epochs
 		}
 	}
 	history = slices.Clone(history)
 	history[0].StartOffset = min(history[0].StartOffset, lost[0].First)
 	return history
+}
+
+// epochsOfBatches returns the leader epochs in the batches of a copy, as far as they were read.
+func epochsOfBatches(c *verdict.Copy) leaderepoch.History {
+	var epochs leaderepoch.Builder
+	for run := range c.Runs() {
+		epochs.AddRun(run.Epoch, run.First, run.Count())
+	}
+	return epochs.History()
 }

@@ -1,7 +1,9 @@
 package logs
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/base/offsets"
@@ -43,8 +45,32 @@ func TestTheFirstEpochCoversALostBeginning(t *testing.T) {
 	repairtest.Equal(t, "a lost beginning", coveringLoss(history, early, repairtest.Holding(10, 20))[0].StartOffset, 5)
 	repairtest.Equal(t, "a later loss", coveringLoss(history, offsets.Between(20, 22), repairtest.Holding(10, 20))[0].StartOffset, 10)
 	repairtest.Equal(t, "no loss", coveringLoss(history, nil, nil)[0].StartOffset, 10)
-	repairtest.Equal(t, "older records have no epochs", coveringLoss(history, early, repairtest.Holding(0, 5))[0].StartOffset, 10)
 	repairtest.Equal(t, "no record has an epoch", len(coveringLoss(nil, early, nil)), 0)
+}
+
+// The checkpoint only has epoch 2 from offset 10, and the offsets 5 and 6 are lost.
+func TestTheEpochsOfALossBeforeTheFirstEpoch(t *testing.T) {
+	history := leaderepoch.History{{Epoch: 2, StartOffset: 10}}
+	holding := func(first, end int64, epoch int32) []*verdict.Copy {
+		copies := repairtest.Holding(first, end)
+		copies[0].Segments[0].Runs[0].Epoch = epoch
+		return copies
+	}
+	const none = -1 // also the epoch of a segment that wasn't read
+	repairtest.Rows[[]*verdict.Copy, string]{
+		"purged batches of that epoch":       {In: holding(0, 5, 2), Want: "2@0"},
+		"purged batches of an earlier epoch": {In: holding(0, 5, 1), Want: "1@0 2@10"},
+		"the loss precedes those":            {In: holding(7, 10, 1), Want: "1@5 2@10"},
+		"messages before the loss":           {In: holding(0, 5, none), Want: "2@5"},
+		"messages after the loss":            {In: holding(7, 10, none), Want: "2@10"},
+	}.Check(t, func(copies []*verdict.Copy) string {
+		var entries []string
+		for _, e := range coveringLoss(history, offsets.Between(5, 7), copies) {
+			entries = append(entries, fmt.Sprint(e.Epoch, "@", e.StartOffset))
+		}
+		return strings.Join(entries, " ")
+	})
+	repairtest.Equal(t, "purged batches, and a later loss", len(coveringLoss(history, offsets.Between(10, 12), holding(0, 10, 1))), 1)
 }
 
 func TestWhichRefusedBaseGivesWay(t *testing.T) {
