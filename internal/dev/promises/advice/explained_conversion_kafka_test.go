@@ -8,9 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -27,6 +29,16 @@ func writeTextLog(t *testing.T, dir, value string) []byte {
 		t.Fatal(err)
 	}
 	return data
+}
+
+// quotedIn returns the text that an instruction has in quotes, which the user types.
+func quotedIn(t *testing.T, instruction string) string {
+	t.Helper()
+	parts := strings.Split(instruction, `"`)
+	if len(parts) != 3 {
+		t.Fatalf("the instruction doesn't quote exactly one text: %s", instruction)
+	}
+	return parts[1]
 }
 
 // The .gitattributes is enough if git only converts at the checkout. If it has stored converted bytes, it needs the originals.
@@ -61,10 +73,12 @@ func gitTrial(t *testing.T, _ *oracle.Client, _ string) {
 		git(repo, "commit", "-m", "fixtures")
 		same(t, "intact at first", false, cloneIsIntact())
 
-		commitAttributes("* -text\n")
+		commitAttributes(quotedIn(t, finding.StopGitConversion) + "\n")
 		same(t, "intact with the .gitattributes", isStoredIntact, cloneIsIntact())
 
-		git(repo, "add", "--renormalize", ".")
+		command := strings.Fields(quotedIn(t, finding.CopyOriginalsAgain))
+		same(t, "the program", "git", command[0])
+		git(repo, command[1:]...)
 		git(repo, "commit", "--allow-empty", "-m", "originals")
 		same(t, "intact with the originals", true, cloneIsIntact())
 	}
