@@ -60,6 +60,7 @@ var logReasons = []Reason{
 		recognisedBy: anyText(
 			"Failed to decompress record stream",
 			"FAILED_TO_UNCOMPRESS",
+			"[INVALID_CHUNK_SIZE]",
 			"Stream frame descriptor corrupted",
 			"Stream ended prematurely",
 			"Local: Invalid compressed data",
@@ -71,6 +72,19 @@ var logReasons = []Reason{
 			"Error while reading message from stream compressed with",
 			"Failed to instantiate input stream compressed with",
 		),
+	},
+	{
+		Kind:  CauseInLogDirs,
+		Code:  finding.BatchCRCMismatch,
+		Title: "a compressed message of the format v0 or v1 can't be unpacked",
+		Why:   "A broker unpacks such a message to find its offsets, and doesn't verify its checksum first.",
+		PossibleCauses: []Possibility{
+			{finding.BatchCRCMismatch, "The message is damaged in the log."},
+			{finding.IndexPositionNotABatch, "An index points into a batch, so the broker takes other bytes for such a message. Rebuild the index."},
+			{Text: "A producer sent it, and the broker refused it. In that case, the check of the files finds nothing."},
+		},
+		causeIsInException: true,
+		recognisedBy:       anyText("Exception … DeepRecordsIterator"),
 	},
 	{
 		Kind:  CauseInLogDirs,
@@ -127,7 +141,7 @@ var logReasons = []Reason{
 		Title: "a read finds no batch where it expects one",
 		Why:   "The broker went to a position from the index, or followed the sizes of the batches, and found no valid batch there.",
 		PossibleCauses: []Possibility{
-			{finding.IndexPositionOutOfRange, "The index points past the end of the log, or into a batch."},
+			{finding.IndexPositionOutOfRange, "The index points outside the log, or into a batch."},
 			{finding.BatchBadSize, "The size of a batch is damaged, or a full disk interrupted its write."},
 			{Text: "A follower truncated the log during the read, or a network file system such as GlusterFS showed an old size. In that case, the check of the files finds nothing."},
 		},
@@ -140,6 +154,7 @@ var logReasons = []Reason{
 			{Text: "Failed to read record batch at position"},
 			{Text: "Failed to load record batch at position"},
 			{Text: "Slice from position … exceeds end position"},
+			{Text: "The file channel position cannot be negative"},
 			{Text: "Invalid position: … in read from"},
 			{Text: "Invalid size: … in read from"},
 			{Text: "Unexpected EOF while attempting to read the next batch"},

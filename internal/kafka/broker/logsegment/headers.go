@@ -47,7 +47,8 @@ func (h *Headers) Slice(from, to int64) {
 // error of reading. Both end the walk.
 func (h *Headers) Next() (b *recordbatch.Batch, thrown *indexfile.KafkaError, err error) {
 	if h.w.position < 0 {
-		return nil, &indexfile.KafkaError{Class: classIllegalArgument, Message: "Negative position"}, nil
+		return nil, &indexfile.KafkaError{Class: classIllegalArgument, Message: fmt.Sprintf(
+			"The file channel position cannot be negative, but it is %d", h.w.position)}, nil
 	}
 	ok, thrown, err := h.w.header()
 	if !ok || thrown != nil || err != nil {
