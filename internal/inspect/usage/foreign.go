@@ -29,14 +29,10 @@ func (s *scan) noteForeign(dir string, entries []logdir.Entry, sizes map[string]
 // ForeignWorthMoving returns the foreign files and their total size, if that is a noticeable part of the missing bytes.
 // The total counts, because many rotated log files fill a disk as well as one heap dump.
 func (r *Report) ForeignWorthMoving(missing int64) (files []ForeignFile, bytes int64) {
-	const (
-		noticeablePart = 100     // one percent
-		leastBytes     = 100_000 // more than a lost+found and some notes
-	)
 	for _, f := range r.Foreign {
 		bytes += f.Bytes
 	}
-	if missing <= 0 || bytes < max(leastBytes, missing/noticeablePart) {
+	if !isNoticeable(bytes, missing) {
 		return nil, 0
 	}
 	return r.Foreign, bytes

@@ -18,6 +18,9 @@ import (
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := situation.IsRunning(p)
 	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
+	if !running { // it writes into the zeros, which therefore can't be released
+		s.report.StoredZeros += l.storedZeros()
+	}
 	// If the broker has kept a segment past its own retention, the topic probably has a longer one.
 	isMeantToStay := l.isUnlimited() || l.assumed && l.findOverdueSegment(p.LogDir(), l.brokerLimits()) != nil
 	add := func(rank int, reason Reason, files []string, segments ...segment) {

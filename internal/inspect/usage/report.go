@@ -105,6 +105,9 @@ type Report struct {
 	// Foreign are the entries of the log dirs that aren't Kafka's, the largest first. With several disks, it only has
 	// those on the fullest.
 	Foreign []ForeignFile
+	// StoredZeros is the disk space that the unused part of preallocated indexes takes. It is only measured with
+	// Options.Propose, for stopped brokers and on the fullest disk.
+	StoredZeros int64
 	// Disproofs are segments that a broker would already have deleted under the retention that kafsck has found
 	// in its settings. They show that it really uses another one. There is at most one for each broker.
 	Disproofs []*Disproof
@@ -125,6 +128,7 @@ type Report struct {
 
 	tools     advice.Tools // builds the command lines of Kafka's tools
 	consumers consumers    // nil without Options.LastResorts
+	paths     []string     // of the log dirs and partitions that were scanned
 }
 
 // shares sums bytes by reason.
