@@ -21,7 +21,7 @@ func enterSelectionTree(t *testing.T) {
 	for _, disk := range []string{"kafka-1", "kafka-2"} {
 		tree[disk+"/meta.properties"] = &fstest.MapFile{Data: batchtest.MetaProperties(1, "c", [16]byte{disk[6]})}
 	}
-	for _, dir := range []string{"kafka-1/a-0", "kafka-1/a-1", "kafka-1/b-0", "kafka-1/saved", "kafka-2/c-0", "copies/deep/a-0", "copies/other", "download", "stdin"} {
+	for _, dir := range []string{"kafka-1/a-0", "kafka-1/a-1", "kafka-1/b-0", "kafka-1/saved", "kafka-2/c-0", "copies/deep/a-0", "copies/other", "download", "stdin", "aside/a-0", "aside/b-0.bak", "case-12"} {
 		for base := range int64(2) {
 			tree[dir+"/"+batchtest.FileName(base, ".log")] = &fstest.MapFile{Data: logAt(base)}
 		}
@@ -77,6 +77,11 @@ func TestASelectionAppliesToNamedTargets(t *testing.T) {
 		{"download kafka-1/b-0", ofA, "download"},
 		{"stdin kafka-1/b-0", ofA, "stdin"}, // a folder with the name that stands for standard input
 		{"copies", ofA, "copies/deep/a-0"},
+
+		// It is also excluded beside a given partition, because a pattern finds both.
+		{"aside/*", ofA, "aside/a-0"},
+		{"aside/*/*0.log", ofA, "aside/a-0/0.log"},
+		{"aside/b-0.bak kafka-1/a-0", ofA, "aside/b-0.bak kafka-1/a-0"},
 
 		// Compressed logs count as segments.
 		{"packed/*/*.gz", newest, "packed/a-0/1.log.gz"},
@@ -152,6 +157,35 @@ func TestTheNamedLogsOfADirectoryFormOnePartition(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", patterns, got, want)
+		}
+	}
+}
+
+// Only a partition in a broker's log dir, or with a partition's other files, is certain to have the topic that its name says.
+func TestANoteNamesTheGivenLogsThatOnlyTheirFolderExcludes(t *testing.T) {
+	enterSelectionTree(t)
+	for dir, file := range map[string]string{"epochs/b-0": "leader-epoch-checkpoint", "id/b-0": "partition.metadata"} {
+		if err := os.CopyFS(dir, fstest.MapFS{file: {}, batchtest.FileName(0, ".log"): {Data: logAt(0)}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for patterns, want := range map[string]string{
+		"aside/*":                       "aside/b-0.bak",
+		"aside/*/*.log":                 "aside/b-0.bak",
+		"kafka-1/a-0 kafka-1/saved":     "kafka-1/saved",
+		"kafka-1/a-0 case-12/*.log":     "case-12",
+		"kafka-1/?-?":                   "",
+		"kafka-1/a-0 epochs/b-0 id/b-0": "",
+		"kafka-1/a-0 download":          "",
+		"aside":                         "",
+	} {
+		s, err := openPatterns(t, patterns, logdir.Filter{Topic: "a"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rest, _ := strings.Cut(filepath.ToSlash(strings.Join(s.Notes(), "\n")), "left out ")
+		if got, _, _ := strings.Cut(rest, ", because"); got != want {
+			t.Errorf("%s: the note names %q, want %q", patterns, got, want)
 		}
 	}
 }
