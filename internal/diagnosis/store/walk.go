@@ -48,6 +48,14 @@ func (in Input) Marker() logdir.Marker {
 	return in.Member.ParsedName.Marker
 }
 
+// PartitionName returns the name of the partition that an input is or is in. It is zero if the directory has another name.
+func (in Input) PartitionName() logdir.PartitionDir {
+	if in.Member == nil {
+		return in.Target.Listing().ParsedName
+	}
+	return in.Member.ParsedName
+}
+
 // Open returns the input as a file or a listed partition. With an error, the listing is incomplete or empty.
 func (in Input) Open() (*logdir.Target, error) {
 	if in.Member == nil {

@@ -194,6 +194,34 @@ func BenchmarkNamedFiles(b *testing.B) {
 	}
 }
 
+// BenchmarkExportAmongPartitions exports one small topic of a log dir with 5,000 partitions, so it shows what an export spends on
+// finding out what it skips, repeats or lacks.
+func BenchmarkExportAmongPartitions(b *testing.B) {
+	var dir batchtest.LogDir
+	for i := range 5000 {
+		segment := batchtest.NewSegment(0, batchtest.NewBatch(0, 0, batchtest.KV("k", "v")))
+		dir.Partitions = append(dir.Partitions, &batchtest.Partition{Topic: fmt.Sprint("t", i/10), Number: i % 10, Segments: []*batchtest.Segment{segment}})
+	}
+	path := b.TempDir()
+	if err := dir.Write(path); err != nil {
+		b.Fatal(err)
+	}
+	o := DefaultOptions()
+	o.Format = Envelope
+	before := cpuTime()
+	for b.Loop() {
+		s, err := store.Open(b.Context(), []string{path}, store.Options{Filter: logdir.Filter{Topic: "t7"}, Scope: o.Scope()})
+		if err != nil {
+			b.Fatal(err)
+		}
+		out := &recorder{Writer: io.Discard}
+		if files, err := Run(b.Context(), s, out, &o); err != nil || out.failure != nil || len(files) != 10 {
+			b.Fatal(err, out.failure, len(files))
+		}
+	}
+	b.ReportMetric(float64(cpuTime()-before)/1e6/float64(b.N), "cpu-ms/op")
+}
+
 func dumpNamedFiles(b *testing.B, paths []string) {
 	var accesses atomic.Int64
 	var counts logdir.Counts

@@ -46,6 +46,8 @@ func (r *recorder) Note(format string, args ...any) {
 	r.messages = fmt.Appendf(r.messages, format+"\n", args...)
 }
 
+func (r *recorder) Warn(format string, args ...any) { r.Note("warning: "+format, args...) }
+
 func (r *recorder) Stderr(lines ...string) {
 	for _, line := range lines {
 		r.Note("%s", line)

@@ -22,6 +22,7 @@ func TestSelectionsLeaveOutObsoleteCopies(t *testing.T) {
 		"time":     func(o *Options) { o.FromTime = 1 },
 		"producer": func(o *Options) { o.ProducerID, o.HasProducerID = 5, true },
 		"tail":     func(o *Options) { o.Tail = 9 },
+		"consumer": func(o *Options) { o.Committed = true },
 	}
 	for _, c := range []struct {
 		files   map[string]string
@@ -51,7 +52,7 @@ func TestSelectionsLeaveOutObsoleteCopies(t *testing.T) {
 			if strings.Count(r.String(), "payload: served") != 1 || strings.Contains(r.String(), "payload: old") {
 				t.Errorf("%s in %v:\n%s", name, c.files, r)
 			}
-			needsNote := c.leftOut != "" && !o.HasPattern() // a search has found its record
+			needsNote := c.leftOut != ""
 			if notes := string(r.messages); needsNote && !strings.Contains(notes, c.leftOut) || !needsNote && notes != "" {
 				t.Errorf("%s in %v: the notes are %q", name, c.files, notes)
 			}

@@ -32,7 +32,7 @@ func TestSmallFilesOfALogDirAreDumpedUnlessRecordsAreSelected(t *testing.T) {
 	dir := sample(t, nil)
 	for settings, want := range map[string]bool{
 		"":                 true,
-		"from=1":           true,
+		"from=1":           false,
 		"until=50":         false,
 		"committed":        false,
 		"from=1 key=k":     false,
@@ -63,7 +63,11 @@ func TestWhichFilesOfADirectoryAreDumped(t *testing.T) {
 		{"a KRaft snapshot in a range", snapshot, ".", "to=9", counts{"Snapshot end offset": 0}},
 		{"a KRaft snapshot and the last records", snapshot, ".", "tail=99", counts{"Snapshot end offset": 0}},
 		{"a KRaft snapshot and the committed records", snapshot, ".", "committed", counts{"Snapshot end offset": 0}},
-		{"two deleted logs in a search without matches", changes{"0.log.deleted": log, "1.log.deleted": log}, ".", "key=absent", counts{" and 1 more": 1}},
+		{"two deleted logs in a search without matches", changes{"0.log.deleted": log, "1.log.deleted": log}, ".", "key=absent", counts{".log.deleted": 2, "left out": 1}},
+		{"a replaced log that a repair has kept", changes{"0.log.bak-20260101T000000.000000000Z": log}, ".", "key=k", counts{"left out": 1, "leave out --committed": 0}},
+		{"a directory, as a consumer gets it", changes{deleted: log}, "..", "committed", counts{"left out": 1, "leave out --committed": 0}},
+		{"a range before all logs, beside a deleted partition", changes{deleted: log, "0.log": nil, "0.index": nil, "0.timeindex": nil, "0.txnindex": nil},
+			"..", "to=1", counts{"left out": 1, "nothing is left": 0}},
 	}.run(t)
 }
 
@@ -92,7 +96,7 @@ func TestWhatAConsumerGetsFromNamedLogs(t *testing.T) {
 		{"no aborted record", nil, "0.log", "committed", counts{"| offset": 2, "note:": 0}},
 		{"the last committed record", nil, "0.log", "committed tail=1 <%o>", counts{"<": 1, "<1>": 1}},
 		{"a log start inside a batch", changes{"0.log": logOf(threeRecords()), logStarts: startAt(2)}, "0.log", "committed <%o>", counts{"<": 2, "<2><3>": 1}},
-		{"a deleted log", changes{"0.log.deleted": logOf(batchAt(0))}, "0.log.deleted", "committed", counts{"| offset": 0, "note:": 1}},
+		{"a deleted log", changes{"0.log.deleted": logOf(batchAt(0))}, "0.log.deleted", "committed", counts{"| offset": 0, "failed: nothing is left": 1, "failed:": 1, "leave out --committed": 1}},
 		{"an open transaction in another partition", changes{other: logOf(batchAt(0), inTransaction(batchAt(1))), cleanShutdown: nil}, "4.log " + other, "committed", counts{"| offset": 5, "stops at offset 1": 1}},
 	}.run(t)
 }

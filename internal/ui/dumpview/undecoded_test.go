@@ -35,8 +35,14 @@ func TestTheWarningNamesTheFlagAndTheTopicOfEachCause(t *testing.T) {
 		"If all of the keys and values were written with a Schema Registry, add --key-framing registry --value-framing registry, and": {
 			log("", ambiguous, ambiguous),
 		},
-		"If the keys of the topics t and u have no schema, add --key-framing none. A framing applies to all topics of the dump": {
+		"If the keys of the topics t and u have no schema, add --key-framing none\n": {
 			log("u", looks, none), log("t", looks, none), {Topic: "v", Read: true},
+		},
+		"each with its flag. A framing applies to all topics of the dump": {
+			log("t", none, ambiguous), {Topic: "v", Read: true},
+		},
+		"There are signs that the values of the topic t have a schema, so --value-framing none may be meant for another topic": {
+			log("t", none, dump.Causes{schemas.FramingInDoubt: true}),
 		},
 		"each with its flag. To list such records": {
 			log("t", none, dump.Causes{schemas.Misfit: true}), log("t", none, ambiguous),

@@ -151,7 +151,7 @@ func TestAPrintedPathOfACompressedLogCanBeGiven(t *testing.T) {
 func TestAListOfLogDirsIsSeveralPaths(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for dir, value := range map[string]string{"top/d1": "first", "top/d2": "second", "top/d1,d3": "comma"} {
-		filetest.Saved(t, dir+"/t-0/"+logdir.FileName(0, logdir.KindLog), batchtest.NewBatch(0, 1000, batchtest.KV("k", value)).Encode())
+		filetest.Saved(t, dir+"/"+value+"-0/"+logdir.FileName(0, logdir.KindLog), batchtest.NewBatch(0, 1000, batchtest.KV("k", value)).Encode())
 	}
 	filetest.PackLogDir(t, "top.tar", "top")
 	for list, want := range map[string]string{

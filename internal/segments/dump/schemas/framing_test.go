@@ -56,14 +56,18 @@ func withFrameInHeader(r batchtest.Record, frame string) batchtest.Record {
 
 // outcomeIn decodes one record of a log of the topic t. It returns the JSON, the kind of error, or "raw" for each side.
 func outcomeIn(s Sources, log []batchtest.Record, offset int) (key, value string) {
+	return outcomeInTopic(s, "t", log, offset)
+}
+
+func outcomeInTopic(s Sources, topic string, log []batchtest.Record, offset int) (key, value string) {
 	s.Log = logOf(log...)
-	d := s.Decoder("t", false)
+	d := s.Decoder(topic, false)
 	r := d.DecodeKey(storedAt(offset, log[offset]))
 	d.DecodeValue()
 	outcome := func(s *Side) string {
 		switch {
 		case s.Err != nil:
-			return [CauseCount]string{"misfit", "ambiguous", "lacks its schema", "too short"}[s.Err.Cause]
+			return [CauseCount]string{"misfit", "ambiguous", "lacks its schema", "in doubt", "too short"}[s.Err.Cause]
 		case s.JSON == nil:
 			return "raw"
 		}
@@ -278,6 +282,61 @@ func TestWhatMayBeAFrame(t *testing.T) {
 	} {
 		if got := possibleFrame([]byte(data)).exists(); got != want {
 			t.Errorf("%q: got %t", data, got)
+		}
+	}
+}
+
+// Each row is a log with one value. The registry has a string under the id 1, and its subject is that of the topic "named".
+func TestNoFramingAmongTopicsOnlyStopsTheGuess(t *testing.T) {
+	registry := replay(registered("named-value", 1, 1, `"string"`, ""))
+	fitting, unknown := withValues(framed(1, "\x08lamp"))[0], withValues(framed(9, "\x08lamp"))[0]
+	for name, c := range map[string]struct {
+		topic              string
+		record             batchtest.Record
+		alone, amongTopics string
+	}{
+		"a subject":               {"named", fitting, "raw", `"lamp"`},
+		"a header":                {"t", withFrameInHeader(withValues("\x08lamp")[0], framed(1, "")), "raw", `"lamp"`},
+		"a subject of plain data": {"named", withValues("lamp")[0], "raw", "in doubt"},
+		"a schema that fits":      {"t", fitting, "raw", "in doubt"},
+		"only a look":             {"t", unknown, "raw", "raw"},
+	} {
+		for isAmongTopics, want := range map[bool]string{false: c.alone, true: c.amongTopics} {
+			s := Sources{Registry: registry, Values: Stated{Framing: Unframed}, IsAmongTopics: isAmongTopics}
+			if _, got := outcomeInTopic(s, c.topic, []batchtest.Record{c.record}, 0); got != want {
+				t.Errorf("%s, among topics %t: got %s, want %s", name, isAmongTopics, got, want)
+			}
+		}
+	}
+	withFile := Sources{Value: fileOf(t, `"string"`), Values: Stated{Framing: Unframed}, IsAmongTopics: true}
+	if _, got := outcomeIn(withFile, []batchtest.Record{fitting}, 0); got != "misfit" {
+		t.Errorf("with a schema file: got %s", got)
+	}
+	allValues := Sources{Registry: registry, Values: Stated{Framing: Unframed}, IsAmongTopics: true}.Decoder("t", true)
+	if allValues.DecodeKey(storedAt(0, unknown)); allValues.DecodeValue() != nil {
+		t.Error("a topic without a subject must have a schema, although the user has said that it has none")
+	}
+}
+
+func TestMirrorMakersValuesAreNoFrames(t *testing.T) {
+	const (
+		heartbeat  = "\x00\x00" + "\x00\x00\x01\xa2\xdd\x80\x81\x7a"
+		offsetSync = "\x00\x00\x00\x00\x02\x00\x00\x07" + "\x00\x00\x00\x00\x00\x00\x00\x09"
+	)
+	registry := replay(registered("own.heartbeats-value", 1, 1, `"long"`, ""), registered("other", 1, 7, `"string"`, ""))
+	for _, c := range []struct{ topic, value, want string }{
+		{"heartbeats", heartbeat, "raw"},
+		{"east.heartbeats", heartbeat, "raw"},
+		{"mm2-offset-syncs.west.internal", offsetSync, "raw"},
+		{"readings", heartbeat, "16375617361"}, // by chance, it fits the schema with the id 1
+		{"readings", offsetSync, "lacks its schema"},
+		{"heartbeats", heartbeat + "x", "lacks its schema"},
+		{"mm2-offset-syncs.west.internal", offsetSync + "x", "lacks its schema"},
+		{"devices.heartbeats", framed(7, "\x08lamp"), `"lamp"`},
+		{"own.heartbeats", framed(1, long(1<<30)), "1073741824"},
+	} {
+		if _, got := outcomeInTopic(Sources{Registry: registry}, c.topic, withValues(c.value), 0); got != c.want {
+			t.Errorf("%x in %s: got %s, want %s", c.value, c.topic, got, c.want)
 		}
 	}
 }
