@@ -32,9 +32,10 @@ func (s *Store) LostLogStart(p *logdir.Partition) *situation.SuggestedStart {
 }
 
 // SuggestedLogStart returns the log start offset that only the leader epochs show, or nil. Unlike LostLogStart, it also
-// answers for a copy without a checkpoint, about which no command fails.
+// answers for a copy without a checkpoint, and for a directory such as -delete that no checkpoint lists. No command fails about those.
 func (s *Store) SuggestedLogStart(p *logdir.Partition) *situation.SuggestedStart {
-	hasNoCheckpoint := p.LogDir().Checkpoint(logdir.KindLogStarts).Absent() && !situation.IsInUse(p.LogDir())
+	isCopy := p.LogDir().Checkpoint(logdir.KindLogStarts).Absent() && !situation.IsInUse(p.LogDir())
+	hasNoCheckpoint := isCopy || p.ParsedName.Marker != logdir.NoMarker
 	epochs := p.ValidEpochs()
 	if !hasNoCheckpoint && !situation.CheckpointForgot(p) || len(epochs) == 0 || epochs[0].StartOffset <= 0 {
 		return nil

@@ -49,11 +49,13 @@ func (r *run) writeEpochsAndTopicID() error {
 			start = min(start, remote.LogStart)
 		}
 		deletedBelow := r.job.LogStart
-		if r.job.hasLostStart() { // if all records are deleted, only an epoch at the end of the log still shows that
-			deletedBelow = r.job.suggestedStart.Offset
-		}
-		if r.resetsEpochs() || r.options.makesFixture() { // no checkpoint will have that log start
+		switch {
+		case r.resetsEpochs(), r.options.makesFixture(): // no checkpoint will have that log start
 			deletedBelow = 0
+		case r.job.hasLostStart():
+			// Only the first epoch still shows the deletion, so the earlier epochs of a replica that has missed it must go.
+			deletedBelow = r.job.suggestedStart.Offset
+			start = max(start, deletedBelow)
 		}
 		entries := checkpointFor(sourceEpochs, copiedEpochs, start, r.writer.end, deletedBelow)
 		if err := r.writer.file(logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, entries)); err != nil {
