@@ -289,3 +289,9 @@ func (cl *Cluster) ProduceWhileDown(list ...Produce) {
 	cl.tb.Helper()
 	cl.consume(BrokerOpts{Produce: list})
 }
+
+// CreateWhileDown creates a topic without waiting for the brokers that don't run.
+func (cl *Cluster) CreateWhileDown(topic Topic) {
+	cl.tb.Helper()
+	cl.consume(BrokerOpts{Create: []Topic{topic}, Topics: []string{topic.Name}})
+}

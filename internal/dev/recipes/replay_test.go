@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -60,7 +61,7 @@ func writePartition(t *testing.T, logDir string, number int32, records []replaye
 
 // consumeAll returns the records of each partition, as another client than the script's reads them.
 func consumeAll(t *testing.T, address, topic string, count int) map[int32][]replayedRecord {
-	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ConsumeTopics(topic))
+	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	must(t, err)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), oracle.Patience)
@@ -81,23 +82,47 @@ func consumeAll(t *testing.T, address, topic string, count int) map[int32][]repl
 	return consumed
 }
 
+// followReplayRecipe runs the commands of the recipe as they are printed, apart from the names that a test replaces.
+func followReplayRecipe(t *testing.T, dir, address, logDirs string, names *strings.Replacer) {
+	for _, block := range manual.Blocks(t, "docs/recipes.md") {
+		if block.Section() == "Replay an export into a topic" {
+			commands := strings.ReplaceAll(names.Replace(block.Text), "docs/recipes/replay.py", recipe("replay.py"))
+			printed := run(t, dir, "env", "BROKER="+address, "LOGDIRS="+logDirs, "sh", "-ec", commands)
+			if strings.Contains(printed, "next: kafsck status") {
+				confirmDeletion(t, dir)
+			}
+		}
+	}
+}
+
+// confirmDeletion answers the question of status about the result of salvage: the records were deleted on purpose.
+func confirmDeletion(t *testing.T, dir string) {
+	question := run(t, dir, "sh", "-c", "! kafsck status data")
+	answer := regexp.MustCompile(`kafsck repair .*--accept-log-start.*`).FindString(question)
+	if answer == "" {
+		t.Fatalf("status doesn't ask about deleted records:\n%s", question)
+	}
+	run(t, dir, "sh", "-c", strings.Replace(answer, "OUT", "kept", 1))
+}
+
 func TestReplay(t *testing.T) {
 	const topic = "orders-restored"
 	dir := t.TempDir()
 	original := map[int32][]replayedRecord{0: awkwardRecords(1_700_000_000_000), 1: awkwardRecords(1_600_000_000_000)}
 	for number, records := range original {
-		writePartition(t, filepath.Join(dir, "data"), number, records)
+		writePartition(t, filepath.Join(dir, "broker"), number, records)
 	}
 	cluster := oracle.Open(t).ClusterUp(oracle.BrokerOpts{Format: true, Create: []oracle.Topic{
 		{Name: topic, Partitions: len(original), Config: map[string]string{"retention.ms": "-1"}},
 		{Name: "tiny", Partitions: len(original), Config: map[string]string{"max.message.bytes": "70"}},
 		{Name: "narrow", Partitions: 1},
+		{Name: "wide", Partitions: len(original) + 1, Config: map[string]string{"retention.ms": "-1"}},
 	}}, t.TempDir())
 
-	requireFailure := func(t *testing.T, export, topic, want string) {
+	// requireFailure runs the script with a shell's words before it and after it.
+	requireFailure := func(t *testing.T, before, after, want string) {
 		t.Helper()
-		printed := run(t, dir, "sh", "-c", `! python3 "$@" 2>&1`, "sh", recipe("replay.py"), export, topic,
-			"bootstrap.servers="+cluster.Address(), "topic.metadata.propagation.max.ms=100")
+		printed := run(t, dir, "sh", "-c", "! "+before+` python3 "$0" `+after+` "$1" 2>&1`, recipe("replay.py"), "bootstrap.servers="+cluster.Address())
 		if !strings.Contains(printed, want) || strings.Contains(printed, "Traceback") {
 			t.Errorf("the output lacks %q, or has a traceback:\n%s", want, printed)
 		}
@@ -105,27 +130,42 @@ func TestReplay(t *testing.T) {
 
 	// These come first, because the comparison below also proves that their first lines weren't written.
 	const good = `{"topic":"orders","partition":0,"offset":0,"ts":1,"key":"k","payload":"v"}`
-	for _, fields := range []string{
-		`"checked":false`, `"deleted":true`, `"aborted":null`, `"aborted":true`, `"payload":{"id":1}`, `"value_schema_id":7`,
-		`"payloadEncoding":"hex"`, `"ts":0`, `"topic":"payments"`, `"headers":["name"]`, `"headers":["a\u0000b","v"]`, `"cut`,
+	for fields, wayOn := range map[string]string{
+		`"checked":false`: "--skip-damaged", `"deleted":true`: "--committed", `"deleted":null`: "kafsck status",
+		`"aborted":null`: "--committed", `"aborted":true`: "--committed", `"newMark":false`: "remove either the line or its mark",
+		`"payload":{"id":1}`: "without a schema", `"value_schema_id":7`: "without a schema", `"formatted":true`: "or a value format",
+		`"offset":0`: "kafsck salvage", `"ts":0`: "change it to 1", `"topic":"payments"`: "--topic", `"cut`: "kafsck dump -J",
+		`"headers":["name"]`: "line 2", `"headers":["a\u0000b","v"]`: "rename", `"headers":["/w==","v"],"headersEncoding":["base64",null]`: "rename",
 	} {
 		t.Run("a line with "+fields, func(t *testing.T) {
-			bad := strings.TrimSuffix(good, "}") + "," + fields + "}" // Python takes the last of two equal names
+			bad := strings.TrimSuffix(good, "}") + `,"offset":1,` + fields + "}" // Python takes the last of two equal names
 			write(t, filepath.Join(dir, "bad.ndjson"), fmt.Appendf(nil, "%s\n%s\n", good, bad))
-			requireFailure(t, "bad.ndjson", topic, "line 2")
+			requireFailure(t, "", "bad.ndjson "+topic, wayOn)
 		})
 	}
+	write(t, filepath.Join(dir, "empty.ndjson"), nil)
+	requireFailure(t, "", "empty.ndjson "+topic, "has no records")
+	requireFailure(t, "", "absent.ndjson "+topic, "No such file")
+	requireFailure(t, "echo '"+good+"' |", "- "+topic, "save it in a file")
 
-	for _, block := range manual.Blocks(t, "docs/recipes.md") {
-		if block.Section() == "Replay an export into a topic" {
-			run(t, dir, "env", "BROKER="+cluster.Address(), "sh", "-ec", strings.ReplaceAll(block.Text, "docs/recipes/replay.py", recipe("replay.py")))
+	followReplayRecipe(t, dir, cluster.Address(), "broker", strings.NewReplacer())
+	requireReplayed := func(topic string) {
+		t.Helper()
+		if diff := cmp.Diff(original, consumeAll(t, cluster.Address(), topic, len(original[0])+len(original[1]))); diff != "" {
+			t.Errorf("-original +%s:\n%s", topic, diff)
 		}
 	}
-	if diff := cmp.Diff(original, consumeAll(t, cluster.Address(), topic, len(original[0])+len(original[1]))); diff != "" {
-		t.Errorf("-original +replayed:\n%s", diff)
-	}
+	requireReplayed(topic)
 
-	for topic, want := range map[string]string{"tiny": "too large", "narrow": "Unknown partition", "absent": "Unknown topic"} {
-		t.Run("a failed delivery to "+topic, func(t *testing.T) { requireFailure(t, "export/orders.ndjson", topic, want) })
+	const export = "export/orders.ndjson"
+	for topic, want := range map[string]string{"tiny": "too large", "narrow": "as many partitions", "wide": "--allow-empty-partitions", "absent": "Create the topic"} {
+		t.Run("the target "+topic, func(t *testing.T) { requireFailure(t, "", export+" "+topic, want) })
 	}
+	for partition, served := range cluster.Read("narrow", "wide") {
+		if served.Records > 0 {
+			t.Errorf("a refused replay has written %d records to %s", served.Records, partition)
+		}
+	}
+	run(t, dir, "python3", recipe("replay.py"), export, "wide", "--allow-empty-partitions", "bootstrap.servers="+cluster.Address())
+	requireReplayed("wide")
 }
