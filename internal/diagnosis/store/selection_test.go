@@ -21,7 +21,7 @@ func enterSelectionTree(t *testing.T) {
 	for _, disk := range []string{"kafka-1", "kafka-2"} {
 		tree[disk+"/meta.properties"] = &fstest.MapFile{Data: batchtest.MetaProperties(1, "c", [16]byte{disk[6]})}
 	}
-	for _, dir := range []string{"kafka-1/a-0", "kafka-1/a-1", "kafka-1/b-0", "kafka-1/saved", "kafka-2/c-0", "copies/deep/a-0", "copies/other", "download", "stdin", "aside/a-0", "aside/b-0.bak", "case-12"} {
+	for _, dir := range []string{"kafka-1/a-0", "kafka-1/a-1", "kafka-1/b-0", "kafka-1/saved", "kafka-2/c-0", "copies/deep/a-0", "copies/other", "download", "stdin", "aside/a-0", "aside/b-0.bak", "case-12", "others/b-0"} {
 		for base := range int64(2) {
 			tree[dir+"/"+batchtest.FileName(base, ".log")] = &fstest.MapFile{Data: logAt(base)}
 		}
@@ -177,7 +177,8 @@ func TestANoteNamesTheGivenLogsThatOnlyTheirFolderExcludes(t *testing.T) {
 		"kafka-1/?-?":                   "",
 		"kafka-1/a-0 epochs/b-0 id/b-0": "",
 		"kafka-1/a-0 download":          "",
-		"aside":                         "",
+		"aside":                         "aside/b-0.bak",
+		"kafka-1/a-0 others":            "",
 	} {
 		s, err := openPatterns(t, patterns, logdir.Filter{Topic: "a"})
 		if err != nil {
@@ -187,5 +188,20 @@ func TestANoteNamesTheGivenLogsThatOnlyTheirFolderExcludes(t *testing.T) {
 		if got, _, _ := strings.Cut(rest, ", because"); got != want {
 			t.Errorf("%s: the note names %q, want %q", patterns, got, want)
 		}
+	}
+}
+
+func TestARenamedDirectoryIsExcludedHoweverItIsSpelled(t *testing.T) {
+	enterSelectionTree(t)
+	t.Chdir("aside/a-0")
+	for _, renamed := range []string{"../b-0.bak", absolute("../b-0.bak")} {
+		s, err := Open(t.Context(), []string{".", renamed}, Options{Filter: logdir.Filter{Topic: "a"}, Scope: Scope{Logs: true}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(s.Targets()) != 1 {
+			t.Errorf("%s is read", renamed)
+		}
+		s.Close()
 	}
 }

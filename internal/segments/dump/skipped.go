@@ -2,6 +2,7 @@ package dump
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/base/text"
@@ -70,7 +71,7 @@ func (s *skippedData) addInput(in store.Input) {
 
 // reportSkipped names the skipped data in one line. Directories come first, because one may be a whole deleted topic.
 func (r *run) reportSkipped() {
-	paths := slices.Concat(slices.Compact(r.skipped.dirs), r.skipped.files)
+	paths := r.withoutDumped(slices.Concat(slices.Compact(r.skipped.dirs), r.skipped.files))
 	if len(paths) == 0 || r.hasOnlyFailed() {
 		return
 	}
@@ -83,4 +84,14 @@ func (r *run) reportSkipped() {
 	} else {
 		r.reportError(fmt.Errorf("nothing is left to read without %s, %s", text.FirstFew(paths), why))
 	}
+}
+
+// withoutDumped drops the paths that were skipped in their directory, but dumped because the user has named them too.
+func (r *run) withoutDumped(paths []string) []string {
+	isDumped := map[string]bool{}
+	for i := range r.summaries {
+		file := filepath.Clean(r.summaries[i].File)
+		isDumped[file], isDumped[filepath.Dir(file)] = true, true
+	}
+	return slices.DeleteFunc(paths, func(path string) bool { return isDumped[filepath.Clean(path)] })
 }
