@@ -26,6 +26,7 @@ func TestALostLogStart(t *testing.T) {
 		{"a crash may have come before the partition's first checkpoint",
 			"ab|cd|e", With{Epochs(3), Has("u-0", "a"), Checkpointed(None)}, "suggests 3"},
 		{"a copy never had a checkpoint to lose", "ab|cd|e", With{Epochs(3), Copied, Given("t-0")}, "suggests 3"},
+		{"a copy was given a checkpoint", "ab|cd|e", With{Epochs(3), Copied, LogStart(0), Given("t-0")}, ""},
 
 		// The epochs must show deleted records that can come back.
 		{"nothing was deleted", "ab|cd|e", With{forgotten, Epochs(0)}, ""},

@@ -80,6 +80,9 @@ func TestAFollowerJustStartsAfterAnyPowerCut(t *testing.T) {
 func TestALostEndIsNotLeftToALeaderThatIsDownToo(t *testing.T) {
 	const waitsForOther = "Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: Elr: 1 LastKnownElr:\n"
 	kraft(t, "ab", "a").losesPower(0, 4).only("0").leaders(waitsForOther).plans("unseen-replica? 0/t-0")
+
+	// Damage to one disk says nothing about the disk of the next leader.
+	kraft(t, "abc", "abc").zero(0, 1).only("0").leaders(waitsForOther).plans("startup", "refetch 0")
 }
 
 func TestACompactedFollowerIsMovedAwayIfItsLossMayBeOld(t *testing.T) {

@@ -71,6 +71,19 @@ func TestWhichFilesOfADirectoryAreDumped(t *testing.T) {
 	}.run(t)
 }
 
+// A shell pattern finds either logs or partitions. Whoever names one of each has chosen both.
+func TestOnlyAPathOfTheSameKindSupersedesADeletedOne(t *testing.T) {
+	const deletedDir = "../t-1.0123456789abcdef0123456789abcdef-delete"
+	deleted := changes{deletedDir + "/0.log": logOf(batchAt(0))}
+	skipped, dumped := counts{"left out": 1}, counts{"left out": 0, "failed:": 0}
+	sampleCases{
+		{"two logs", deleted, "4.log " + deletedDir + "/0.log", "key=k", skipped},
+		{"two partitions", deleted, ". " + deletedDir, "key=k", skipped},
+		{"a log and a deleted partition", deleted, "4.log " + deletedDir, "key=k", dumped},
+		{"a partition and a deleted log", deleted, ". " + deletedDir + "/0.log", "key=k", dumped},
+	}.run(t)
+}
+
 func startAt(offset int64) []byte {
 	return batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: offset})
 }

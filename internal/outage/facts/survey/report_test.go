@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"os"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/base/offsets"
@@ -45,6 +46,15 @@ func TestProblemsThatABackupShows(t *testing.T) {
 		{"a deleted segment", "a|b|c abc", after(backup, deleteSegment(0, 1)), "0:replica-incomplete"},
 		{"a loss that was accepted", "ab abcd", after(backup, placeholder(0, 3)), "0:replica-incomplete"},
 		{"damage is reported as such", "abc abc", after(damage(0, 1), clean(0), backup), "0:batch-crc-mismatch"},
+	})
+}
+
+func TestAnUnreadLogOfABackupIsOnlyAProblemWithoutADirectory(t *testing.T) {
+	renamed := eachMatch(logAt(1, 1), func(path string) error { return os.Rename(path, path+".1") })
+	backup := together(kraft(0, 0), only("0"), from("1/t-0"), renamed)
+	checkExamples(t, problems, []example{
+		{"the replica is intact", "a a|b", after(backup), ""},
+		{"its directory is missing", "a a|b", after(backup, remove("0/t-0"), remove("0/*-checkpoint")), "0:records-missing"},
 	})
 }
 

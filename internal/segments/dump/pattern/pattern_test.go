@@ -174,6 +174,15 @@ func TestAFinderAgreesWithBytesContains(t *testing.T) {
 	}
 }
 
+func TestALongLiteralIsSplit(t *testing.T) {
+	for length, want := range map[int]int{longEnough: 1, longEnough + 1: 2} {
+		expression := strings.Repeat("a", length-1) + "b"
+		if got := len(mustCompile(t, expression).required); got != want {
+			t.Errorf("%d bytes become %d literals, want %d", length, got, want)
+		}
+	}
+}
+
 func TestALongListOfAlternativesKeepsItsLiterals(t *testing.T) {
 	var ids []string
 	for i := range 1000 {
