@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -97,6 +98,14 @@ func ParsePartitionDir(name string) (p PartitionDir, ok bool) {
 	p.Topic, p.Partition = topic, int32(partition)
 	p.Canonical = front == p.String() && (p.Marker == NoMarker || isUniqueID(p.UniqueID))
 	return p, true
+}
+
+var upToLastNumber = regexp.MustCompile(`^.+-\d+`)
+
+// FormerPartition returns the partition that a directory or an archive probably is, if somebody has appended text to its name, as in
+// orders-0.bak, orders-0_old or orders-0.tar.gz.
+func FormerPartition(name string) (p PartitionDir, ok bool) {
+	return ParsePartitionDir(upToLastNumber.FindString(name))
 }
 
 // PartitionOf returns the partition whose directory has the file of a finding. ok is false for any other file.
