@@ -108,11 +108,6 @@ func Permit(paths ...string) Step {
 	return Change("let the owner read and write the files", Run("chmod", "-R", "u+rwX").Paths(paths...))
 }
 
-// DigHoles makes the indexes below some directories sparse again. Their content stays the same.
-func DigHoles(instruction string, dirs ...string) Step {
-	return Change(instruction, Run("find", "-L").Paths(dirs...).Args("-name", "*index", "-exec", "fallocate", "-d", "{}", ";"))
-}
-
 // Action classifies the advice for a problem. Scripts read it in the JSON of status.
 type Action string
 

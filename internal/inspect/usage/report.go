@@ -128,7 +128,6 @@ type Report struct {
 
 	tools     advice.Tools // builds the command lines of Kafka's tools
 	consumers consumers    // nil without Options.LastResorts
-	paths     []string     // of the log dirs and partitions that were scanned
 }
 
 // shares sums bytes by reason.

@@ -63,7 +63,6 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 		}
 	}
 	for _, t := range targets {
-		s.report.paths = append(s.report.paths, t.Path)
 		if t.File != nil {
 			s.fail(fmt.Errorf("%s: is a file: usage takes log dirs and partition directories", t.Path))
 		} else if t.LogDir != nil {

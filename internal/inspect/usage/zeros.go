@@ -41,8 +41,9 @@ func storedZerosOf(index *logdir.Entry) int64 {
 	return int64(stored-used) * blockBytes
 }
 
-// releaseZeros returns the step that frees StoredZeros.
+// releaseZeros returns the step that frees StoredZeros. It has no command of its own, because those must work with BusyBox, which
+// can't make a file sparse.
 func (r *Report) releaseZeros() advice.Step {
-	return advice.DigHoles("to free "+text.Size(r.StoredZeros)+" without changing any data, release the zeros in preallocated indexes, "+
-		"which a copy or a restore has written to the disk. The command needs Linux", r.paths...)
+	return advice.Do("to free " + text.Size(r.StoredZeros) + " without changing any data, release the zeros that a copy or a restore has written " +
+		"into preallocated indexes. While the broker is stopped, run util-linux's fallocate -d FILE for each .index and .timeindex")
 }

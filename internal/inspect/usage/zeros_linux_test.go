@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -85,13 +86,16 @@ func TestReleasingZerosComesBeforeDeletingRecordsAndWorks(t *testing.T) {
 		t.Fatalf("got %+v", ways)
 	}
 
-	if _, err := exec.LookPath("fallocate"); err != nil {
-		t.Skip(err)
+	if exec.CommandContext(t.Context(), "fallocate", "--version").Run() != nil {
+		t.Skip("this needs the fallocate of util-linux")
 	}
 	before, err := os.ReadFile(s.at(activeIndex))
 	s.must(err)
-	if out, err := exec.CommandContext(t.Context(), "sh", "-c", ways.Steps[release].Line()).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	command := regexp.MustCompile(`fallocate .*FILE`).FindString(ways.Steps[release].Instruction)
+	for _, index := range []string{activeIndex, activeTimes} {
+		if out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Replace(command, "FILE", `"$0"`, 1), s.at(index)).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
 	}
 	after, err := os.ReadFile(s.at(activeIndex))
 	s.must(err)
